@@ -61,7 +61,7 @@ pub const GROUPS_NO_MONITOR: System = System {
                 "The node crashes, and the member with it.",
                 "The node comes back without it. The others still show what its earlier life said.",
             ],
-            remedy: "To monitor the node, and to show what it said only while that life of it answers.",
+            remedy: "To monitor the node, and to show what it said only while the same incarnation answers.",
             variant: Some("groups"),
             cost: "Beats between all nodes; and members of a node that is only cut off are not shown, though they live.",
         }],
