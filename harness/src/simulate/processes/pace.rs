@@ -1,70 +1,99 @@
-//! Says what programs are busy with where simulated time hardly moves: a loop that waits for something without waiting looks as if
-//! netsplit hung.
+//! Says what programs are busy with where simulated time hardly moves, or moves slowly for long: a loop that waits for something without
+//! waiting, and a storm of messages, look as if netsplit hung.
 
 use std::time::{Duration, Instant};
 
 use super::engine::State;
 use crate::notice;
+use crate::recording::at;
 
-/// How long it takes until somebody wants to know.
-const PATIENCE: Duration = Duration::from_secs(5);
+/// How often the time is looked at.
+const INTERVAL: Duration = Duration::from_secs(5);
 
-/// Real time takes so many times the simulated one then.
-const SLOWNESS: u32 = 50;
+/// Somebody wants to know when real time has taken so many times the simulated one, so many intervals in a row.
+const TOO_SLOW: [(u32, usize); 2] = [(4, 6), (50, 1)];
 
-/// A loop without waiting makes more calls in that time, on a busy machine too; a program that starts there makes fewer.
+/// A loop without waiting makes more calls in an interval, on a busy machine too; a program that starts there makes fewer, and is not
+/// spoken of after a single one.
 const MANY_CALLS: u64 = 20_000;
 
 /// So many kinds of calls are named.
 const MOST_NAMED: usize = 3;
 
-/// How far the simulated time was when somebody last looked.
+/// How the simulated time has moved.
 pub(super) struct Pace {
     looked: Instant,
     at: Duration,
+    /// Real and simulated time of each interval.
+    intervals: Vec<(Duration, Duration)>,
     has_said: bool,
 }
 
 impl Pace {
-    #[expect(clippy::disallowed_methods, reason = "what is said of it is no part of the run")]
     pub(super) fn new() -> Pace {
-        Pace { looked: Instant::now(), at: Duration::ZERO, has_said: false }
+        Pace { looked: now(), at: Duration::ZERO, intervals: Vec::new(), has_said: false }
     }
 
-    /// Whether the time hardly moved since the last look; there is one every few seconds.
-    fn is_stuck(&mut self, time: Duration) -> bool {
-        let took = self.looked.elapsed();
-        if self.has_said || took < PATIENCE {
-            return false;
-        }
-        let moved = time.saturating_sub(self.at);
-        *self = Pace { at: time, ..Pace::new() };
-        self.has_said = moved * SLOWNESS < took;
-        self.has_said
+    /// The real time of the interval that ends now, if one does.
+    fn look(&mut self, time: Duration) -> Option<Duration> {
+        let took = Some(self.looked.elapsed()).filter(|took| !self.has_said && *took >= INTERVAL)?;
+        self.intervals.push((took, time.saturating_sub(self.at)));
+        (self.looked, self.at) = (now(), time);
+        Some(took)
     }
+}
+
+/// The real and the simulated time of the last intervals, if these were too slow.
+fn too_slow(intervals: &[(Duration, Duration)]) -> Option<(Duration, Duration)> {
+    TOO_SLOW.into_iter().find_map(|(slowness, count)| {
+        let last = &intervals[intervals.len().checked_sub(count)?..];
+        let sums = || (last.iter().map(|(took, _)| took).sum(), last.iter().map(|(_, moved)| moved).sum());
+        last.iter().all(|(took, moved)| *moved * slowness < *took).then(sums)
+    })
+}
+
+#[expect(clippy::disallowed_methods, reason = "what is said of it is no part of the run")]
+fn now() -> Instant {
+    Instant::now()
 }
 
 impl State {
     /// Says once a run which node calls what, if that keeps the time from moving.
     pub(super) fn watch_pace(&mut self, time: Duration) {
-        if !self.pace.is_stuck(time) {
-            return;
-        }
+        let Some(interval) = self.pace.look(time) else { return };
         let calls = self.nodes.iter().map(|node| self.engine.take_calls(node.id)).collect::<Vec<_>>();
+        let Some((took, moved)) = too_slow(&self.pace.intervals) else { return };
         let total = |calls: &[(&str, u64)]| calls.iter().map(|(_, count)| count).sum::<u64>();
         let busiest = self.nodes.iter().zip(&calls).max_by_key(|(_, calls)| total(calls));
-        let Some((node, calls)) = busiest.filter(|(_, calls)| total(calls) >= MANY_CALLS) else {
-            self.pace.has_said = false;
-            return;
-        };
+        let is_no_start = |calls: &[(&str, u64)]| total(calls) >= if took > interval { 1 } else { MANY_CALLS };
+        let Some((node, calls)) = busiest.filter(|(_, calls)| is_no_start(calls)) else { return };
+        self.pace.has_said = true;
         let all = total(calls);
         let shares = calls.iter().take(MOST_NAMED).map(|&(name, count)| format!("{name} {} %", 100 * count / all));
         let shares = shares.collect::<Vec<_>>().join(", ");
-        let seconds = PATIENCE.as_secs();
-        let name = &node.name;
+        let (name, took, interval) = (&node.name, took.as_secs(), interval.as_secs());
         // It depends on the real machine, so it is not for the log: those of equal runs are equal.
         notice::give(&format!(
-            "simulated time hardly moves; {name} made the most system calls in {seconds} s: {all} ({shares})"
+            "simulated time hardly moves: {} in {took} s, to {}; {name} made the most system calls in the last {interval} s: {all} ({shares})",
+            at(moved),
+            at(time)
         ));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_standstill_is_said_at_once_and_a_crawl_when_it_has_lasted() {
+        let said = |moved_ms: &[u64]| {
+            let intervals: Vec<_> = moved_ms.iter().map(|ms| (INTERVAL, Duration::from_millis(*ms))).collect();
+            too_slow(&intervals).map(|(took, moved)| (took.as_secs(), moved.as_millis()))
+        };
+        assert_eq!(said(&[9000, 20]), Some((5, 20)));
+        assert_eq!(said(&[9000, 500, 500, 500, 500, 500]), None);
+        assert_eq!(said(&[9000, 500, 500, 500, 500, 500, 500]), Some((30, 3000)));
+        assert_eq!(said(&[2000; 20]), None);
     }
 }
