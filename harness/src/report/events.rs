@@ -10,13 +10,12 @@ use netsplit_checker::{Evidence, Operation, Value};
 use super::axis::Axis;
 use super::document::Block;
 use super::flights::{self, Fate, Flight, Names, host};
+use super::log_relevance::{self, Ranked, Relevance};
 use super::node_states::{self, Change};
-use super::program_log;
 use super::story::Story;
 use super::table::{Row, Table};
 use super::{timeline, words};
 use crate::plan::CLIENTS;
-use crate::recording::log;
 
 /// The longest table.
 const MOST_EVENTS: usize = 60;
@@ -30,7 +29,7 @@ const LONGEST: usize = 160;
 enum Weight {
     Operation,
     Fault,
-    Node,
+    Node(Relevance),
     Message,
 }
 
@@ -88,10 +87,11 @@ fn table(
     let ends: Vec<Duration> = ends.collect();
     let apart = |event: &Event| ends.iter().map(|end| end.abs_diff(event.at)).min();
     order.sort_by_key(|&at| (events[at].weight, apart(&events[at]), events[at].at));
-    let left_out = order.len().saturating_sub(MOST_EVENTS);
-    let dropped: BTreeSet<usize> = order.into_iter().skip(MOST_EVENTS).collect();
+    order.retain(|&at| events[at].weight != Weight::Node(Relevance::Routine));
+    let shown: BTreeSet<usize> = order.into_iter().take(MOST_EVENTS).collect();
+    let left_out = events.len() - shown.len();
     let mut kept: Vec<Event> =
-        events.into_iter().enumerate().filter(|(at, _)| !dropped.contains(at)).map(|(_, event)| event).collect();
+        events.into_iter().enumerate().filter(|(at, _)| shown.contains(at)).map(|(_, event)| event).collect();
     kept.sort_by_key(|event| event.at);
     let moments = kept.iter().map(|event| event.at).collect();
     let axis = Axis::around(timeline::spans(story, operations));
@@ -103,7 +103,7 @@ fn table(
         class: match event.weight {
             Weight::Operation if event.operation == evidence.culprit => "culprit",
             Weight::Fault => "fault",
-            Weight::Operation | Weight::Node => "",
+            Weight::Operation | Weight::Node(_) => "",
             Weight::Message => "missed",
         },
         cells: vec![words::at(event.at), event.who, event.text],
@@ -167,16 +167,15 @@ fn of_nodes(story: &Story<'_>, from: Duration, to: Duration) -> Vec<Event> {
     let mut events: Vec<Event> = Vec::new();
     // A message has a row of its own.
     let deployment = story.case.deployment();
-    let is_told = |line: &log::Line<'_>| !deployment.is_message(line.text);
-    let lines = log::lines(&story.recording.log).filter(|line| line.at >= first && line.at <= to);
-    for line in lines.filter(is_told) {
-        let text = words::clipped_to(&program_log::shown(story.case, line.text), LONGEST);
+    let lines = log_relevance::lines(story.case, &story.recording.log, |at| (first..=to).contains(&at));
+    for Ranked { line, text, relevance } in lines.into_iter().filter(|one| !deployment.is_message(one.line.text)) {
+        let text = words::clipped_to(&text, LONGEST);
         match events.iter_mut().rev().take(4).find(|event| event.text == text) {
             Some(same) if same.who.split(", ").any(|host| host == line.host) => {}
             Some(same) => same.who = format!("{}, {}", same.who, line.host),
             None => events.push(Event {
                 at: line.at,
-                weight: Weight::Node,
+                weight: Weight::Node(relevance),
                 who: line.host.to_owned(),
                 text,
                 operation: None,

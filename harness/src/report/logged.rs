@@ -6,9 +6,9 @@ use std::time::Duration;
 use maud::{Markup, html};
 
 use super::axis::{Axis, LEFT, Levels, RIGHT, text_width};
+use super::log_relevance::{self, Ranked, Relevance};
 use super::story::Story;
-use super::{program_log, words};
-use crate::recording::log;
+use super::words;
 
 /// So many marks are drawn: a node that logs without end would hide its messages.
 const MOST: usize = 80;
@@ -23,9 +23,12 @@ pub(super) struct Mark<'s> {
 
 /// Those on the axis.
 pub(super) fn marks<'s>(story: &Story<'s>, axis: &Axis) -> Vec<Mark<'s>> {
-    let seen = log::lines(&story.recording.log).filter(|line| axis.shows(line.at, line.at));
-    let text = |line: &log::Line<'_>| words::without_hosts(&program_log::shown(story.case, line.text));
-    seen.take(MOST).map(|line| Mark { host: line.host, at: line.at, text: text(&line) }).collect()
+    let mut seen = log_relevance::lines(story.case, &story.recording.log, |at| axis.shows(at, at));
+    seen.retain(|one| one.relevance != Relevance::Routine);
+    // Labels are placed in this order, too.
+    seen.sort_by_key(|one| one.relevance);
+    let mark = |Ranked { line, text, .. }| Mark { host: line.host, at: line.at, text: words::without_hosts(&text) };
+    seen.into_iter().take(MOST).map(mark).collect()
 }
 
 /// Those of a host, on its line.

@@ -33,6 +33,7 @@ mod frequency;
 mod glossary;
 mod headline;
 mod latency;
+mod log_relevance;
 mod logged;
 mod markdown;
 mod mechanism;
