@@ -81,6 +81,7 @@ impl Deployment for Speaking<'_> {
 
     fn timing(&self, rate: u32, clients: usize, has_setup: bool) -> Timing {
         Timing {
+            recovery: super::RECOVERY,
             deadline: self.options.deadline(),
             tick_ms: Maelstrom::tick_ms(rate, clients),
             ..self.described().timing(rate, clients, has_setup)

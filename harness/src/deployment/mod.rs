@@ -227,11 +227,16 @@ pub(crate) struct Timing {
     pub(crate) start: Duration,
     /// How long they have after the last fault before they are asked what they hold.
     pub(crate) quiet: Duration,
+    /// How long after that they have to answer.
+    pub(crate) recovery: Duration,
     /// How long a client waits for an answer.
     pub(crate) deadline: Duration,
     /// The step of the simulation.
     pub(crate) tick_ms: u64,
 }
+
+/// The least time that nodes have to answer the final reads.
+const RECOVERY: Duration = Duration::from_secs(10);
 
 /// What the programs of a run depend on beside their description.
 pub(crate) struct Size<'p> {

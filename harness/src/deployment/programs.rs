@@ -55,7 +55,9 @@ impl Deployment for Described<'_> {
 
     fn timing(&self, _rate: u32, _clients: usize, _has_setup: bool) -> Timing {
         let ProgramCluster { start, quiet, deadline, .. } = *self.0;
-        Timing { start, quiet, deadline, tick_ms: TICK_MS }
+        // A server that needs long to agree may need several tries to take a member back.
+        let recovery = quiet.saturating_mul(3).clamp(super::RECOVERY, Duration::from_mins(1));
+        Timing { start, quiet, recovery, deadline, tick_ms: TICK_MS }
     }
 
     fn timeouts(&self) -> Option<Vec<Duration>> {

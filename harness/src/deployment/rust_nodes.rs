@@ -41,6 +41,7 @@ impl Deployment for RustNodes {
         Timing {
             start: if has_setup { SETUP } else { Duration::ZERO },
             quiet: Duration::from_secs(1),
+            recovery: super::RECOVERY,
             deadline: Duration::from_secs(1),
             tick_ms: TICK_MS,
         }

@@ -1,6 +1,8 @@
 //! When nodes can hear one another again. TCP sends what was lost after twice the time each time (RFC 6298), so a connection may stay silent
 //! after a cut for as long as the cut has lasted. A server that has not caught up by then has done nothing wrong.
 
+use std::time::Duration;
+
 use netsplit_nemesis::{CutKind, Fault, Step};
 
 use super::Plan;
@@ -17,6 +19,11 @@ impl Plan {
             self.nodes.len() > 1 && !self.finale.is_empty() && deployment::of(self.cluster.as_ref()).backs_off();
         let heard_ms = if waits { heard_ms(&self.schedule, self.length_ms) } else { 0 };
         heard_ms.max(self.length_ms) + self.quiet_ms
+    }
+
+    /// How long after the main phase a node has to answer the final reads. Of a later time a run says nothing.
+    pub(crate) fn time_to_come_back(&self) -> Duration {
+        Duration::from_millis(self.settled_ms() + self.recovery_ms - self.length_ms)
     }
 }
 

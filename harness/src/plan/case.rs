@@ -108,7 +108,7 @@ impl Case {
             setup,
             start_ms,
             quiet_ms: milliseconds(timing.quiet),
-            recovery_ms: 10_000,
+            recovery_ms: milliseconds(timing.recovery),
             deadline_ms: milliseconds(timing.deadline),
             swarm,
             schedule,

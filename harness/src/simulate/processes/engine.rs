@@ -102,17 +102,17 @@ impl Programs {
             }
             Cluster::Virtual(engine.into())
         };
-        let mut nodes = Vec::new();
+        let (mut nodes, start) = (Vec::new(), Duration::from_millis(case.start_ms));
         for (at, name) in case.cluster().hosts().iter().enumerate() {
             let Some(program) = programs.remove(name) else { continue };
-            let machine = Settings::new(machines[name].clone(), case.sync_takes(name));
+            let machine = Settings::new(machines[name].clone(), case.sync_takes(name), start);
             let node = Node::new(&mut engine, (name, name, node_address(at)), program, machine)?;
             nodes.push(if protocol.is_some() { node.talking() } else { node });
         }
         for (number, command) in clients.into_iter().enumerate() {
             let names = (CLIENTS, &*format!("{CLIENTS}{}", number + 1), client_address(number));
             let (program, machine) = (NodeProgram { command, ..NodeProgram::default() }, Machine::default());
-            nodes.push(Node::new(&mut engine, names, program, Settings::new(machine, SYNC_TAKES))?.talking());
+            nodes.push(Node::new(&mut engine, names, program, Settings::new(machine, SYNC_TAKES, start))?.talking());
         }
         let (mut carrier, mut links) = (Carrier::default(), SimulatedLinks::of(case));
         for node in &nodes {

@@ -8,12 +8,15 @@ use netsplit_nemesis::inject::Machine;
 use netsplit_processes::{Cluster, DiskUse, Error, NodeId, Trouble};
 
 use super::engine::Programs;
+use crate::plan::SYNC_TAKES;
 
 /// A machine, and what of its state the engine knows.
 pub(super) struct Settings {
     machine: Machine,
     /// How long a sync takes when nothing is wrong.
     sync_takes: Duration,
+    /// Until then a sync takes the usual time: the time that a server has to come up is meant for such a disk.
+    main_phase_begins: Duration,
     is_preparing: bool,
     is_paused: bool,
     ahead_ms: i64,
@@ -23,10 +26,11 @@ pub(super) struct Settings {
 
 impl Settings {
     /// Nothing is wrong with the machine yet.
-    pub(super) fn new(machine: Machine, sync_takes: Duration) -> Settings {
+    pub(super) fn new(machine: Machine, sync_takes: Duration, main_phase_begins: Duration) -> Settings {
         Settings {
             machine,
             sync_takes,
+            main_phase_begins,
             is_preparing: false,
             is_paused: false,
             ahead_ms: 0,
@@ -50,11 +54,12 @@ impl Settings {
             engine.set_clock(node, ahead_ms);
         }
         let wrong = self.machine.disk.present_trouble();
+        let sync_takes = if engine.now() < self.main_phase_begins { SYNC_TAKES } else { self.sync_takes };
         let trouble = Trouble {
             full: wrong.full,
             sync_fails: wrong.sync_fails,
             sync_lies: wrong.sync_lies,
-            sync_takes: if is_preparing { Duration::ZERO } else { self.sync_takes + wrong.sync_delay },
+            sync_takes: if is_preparing { Duration::ZERO } else { sync_takes + wrong.sync_delay },
         };
         if self.trouble.replace(trouble) != Some(trouble) {
             engine.trouble_disk(node, trouble);
