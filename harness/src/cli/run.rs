@@ -1,5 +1,6 @@
 //! `netsplit run`: from seeds to verdicts and files.
 
+use std::collections::BTreeSet;
 use std::io;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
@@ -21,7 +22,8 @@ use crate::plan::RedisKind;
 use crate::plan::case::Case;
 use crate::recording::log;
 use crate::registry::Registry;
-use crate::simulate::{NoRun, Unfinished, redis_server};
+use crate::report::words::about;
+use crate::simulate::{NoPrograms, NoRun, Unfinished, redis_server};
 use crate::sweep::jobs::Jobs;
 
 const EXAMPLES: &str = "\
@@ -63,6 +65,8 @@ enum NotDone {
     Run(String),
     /// Nor could any other.
     All(String),
+    /// Its programs did not come up. If those of no seed before did, none will.
+    Start(String),
     /// Its files can't be written, nor can any other's.
     Files(Failure),
 }
@@ -77,6 +81,8 @@ pub(super) struct Finished {
     load: Vec<String>,
     /// What to look at first, if the test may be wrong.
     pub(super) hint: Option<&'static str>,
+    /// All of it, if it is the first to show one of its findings: that one is cut down, or described as it is.
+    pub(super) trial: Option<Trial>,
 }
 
 pub(super) fn run(arguments: &Arguments, registry: &Registry) -> Result<u8, Failure> {
@@ -135,7 +141,7 @@ impl Batch<'_> {
         let (finished, failures) = self.each(total, varies);
         // Seeds are begun in order, and what was begun was ended: what is missing is the rest.
         let undone = seeds.start + (finished.len() + failures) as u64..seeds.end;
-        let found = finished.iter().map(|run| (&run.case, &run.results)).filter(|_| self.shrinks);
+        let found = finished.iter().filter_map(|run| run.trial.as_ref()).filter(|_| self.shrinks);
         let smallest = smallest::of_each_kind(found, self.redis_version.as_deref(), out)?;
         Summary { finished: &finished, failures, undone: &undone, total, smallest: &smallest }.tell();
         super::index(out)?;
@@ -151,7 +157,7 @@ impl Batch<'_> {
     /// Runs each seed; with how many could not be run.
     fn each(&self, total: u64, varies: bool) -> (Vec<Finished>, usize) {
         let bar = progress(total);
-        let (mut finished, mut failures) = (Vec::new(), 0);
+        let (mut finished, mut failures, mut found) = (Vec::new(), 0, BTreeSet::new());
         let at_a_time = self.jobs.map_or_else(cores, usize::from);
         let jobs = Jobs { at_a_time, stop: &interrupt::came, progress: &|_, _| () };
         jobs.in_order(
@@ -164,7 +170,10 @@ impl Batch<'_> {
             |seed, ended| {
                 bar.inc(1);
                 let (message, goes_on) = match ended {
-                    Ok(run) => {
+                    Ok(mut run) => {
+                        let known = found.len();
+                        found.extend(Signature::all(&run.case, &run.results));
+                        run.trial = run.trial.filter(|_| found.len() > known);
                         bar.suspend(|| {
                             tell(&run, varies);
                             if self.tells_log {
@@ -176,6 +185,7 @@ impl Batch<'_> {
                     }
                     Err(NotDone::Run(message)) => (message, true),
                     Err(NotDone::All(message)) => (message, false),
+                    Err(NotDone::Start(message)) => (message, !finished.is_empty()),
                     Err(NotDone::Files(failure)) => (failure.message, false),
                 };
                 bar.suspend(|| warn(&format!("seed {seed}: {message}")));
@@ -234,12 +244,18 @@ fn one(
     write(&trial, &folder, redis_version, keeps_all).map_err(|error| NotDone::Files(unwritten(&folder, &error)))?;
     let coverage = Coverage::of(&trial.case, &trial.recording);
     let hint = hint(&trial.recording.history).filter(|_| trial.results.is_judged());
-    Ok(Finished { load: source.load(&trial.case), case: trial.case, results: trial.results, folder, coverage, hint })
+    let (load, case, results) = (source.load(&trial.case), trial.case.clone(), trial.results.clone());
+    let trial = Some(trial).filter(|trial| !trial.signatures().is_empty());
+    Ok(Finished { case, results, folder, coverage, load, hint, trial })
 }
 
 /// Leaves the log of a run that did not come to its end in its folder.
 fn not_run(folder: &Path, Unfinished { reason, log }: Unfinished) -> NotDone {
-    let concerns_all = matches!(&reason, NoRun::Programs(error) if error.concerns_all());
+    let not_done = match &reason {
+        NoRun::Programs(NoPrograms::NotReady { .. }) => NotDone::Start,
+        NoRun::Programs(error) if error.concerns_all() => NotDone::All,
+        NoRun::Programs(_) => NotDone::Run,
+    };
     let mut message = reason.to_string();
     if !log.is_empty() {
         let text = format!("{log}{message}\n").into_bytes();
@@ -248,7 +264,7 @@ fn not_run(folder: &Path, Unfinished { reason, log }: Unfinished) -> NotDone {
             Err(error) => return NotDone::Files(unwritten(folder, &error)),
         }
     }
-    if concerns_all { NotDone::All(message) } else { NotDone::Run(message) }
+    not_done(message)
 }
 
 /// One run: a line for people, a document for programs.
@@ -319,6 +335,9 @@ fn line(run: &Finished, varies: bool) -> String {
     }
     for stuck in &results.stuck {
         lines.push(stuck.to_string());
+    }
+    if !results.stuck.is_empty() {
+        lines.push(format!("nodes had {} after the last heal to answer", about(run.case.time_to_come_back())));
     }
     lines.join("\n            ")
 }

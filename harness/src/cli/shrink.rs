@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use super::output::{self, say};
 use super::replay::{Consent, check_repeats, compare, on_other_engine, rerun};
-use super::smallest::Smallest;
+use super::smallest::{Smallest, now};
 use super::{Failure, bar, cores, interrupt, named_run, tell_evidence};
 use crate::again::Caller;
 use crate::capsule;
@@ -43,6 +43,7 @@ pub(super) fn shrink(arguments: &Arguments, registry: &Registry) -> Result<u8, F
     let out = &arguments.out.clone().unwrap_or_else(|| named_run::beside(&path));
     arguments.consent.apply(&path, registry)?;
     check_repeats(&path, registry)?;
+    let began = now();
     let (capsule, trial) = rerun(&path, registry)?;
     match compare(&path, &capsule, &trial) {
         Err(_) if capsule.is_of_other_engine() => say(&on_other_engine(&capsule, &trial)),
@@ -60,7 +61,7 @@ pub(super) fn shrink(arguments: &Arguments, registry: &Registry) -> Result<u8, F
     let bar = bar::searching();
     let options = Options {
         jobs: arguments.jobs.map_or_else(cores, usize::from),
-        budget: arguments.budget,
+        budget: arguments.budget.saturating_sub(began.elapsed()),
         stop: &interrupt::came,
         progress: &|size, runs| bar::found(&bar, size, runs),
     };

@@ -7,10 +7,8 @@ use serde_json::{Value, json};
 
 use super::{Failure, bar, cores, interrupt, unwritten};
 use crate::capsule;
-use crate::judge::Results;
 use crate::judge::signature::Signature;
 use crate::pipeline::Trial;
-use crate::plan::case::Case;
 use crate::shrink::{Options, Shrunk, Size, shrink};
 
 /// How long cutting down may take in all; real programs take seconds for each run.
@@ -30,48 +28,45 @@ pub(super) struct Smallest {
 /// Cuts down the first run of each kind of finding, the worst kinds first. One that can't be cut down is left out: what it showed is as true
 /// as before.
 pub(super) fn of_each_kind<'r>(
-    runs: impl Iterator<Item = (&'r Case, &'r Results)>,
+    runs: impl Iterator<Item = &'r Trial>,
     redis_version: Option<&str>,
     out: &Path,
 ) -> Result<Vec<Smallest>, Failure> {
-    let mut kinds: Vec<(&Case, &Results, Signature)> = Vec::new();
-    for (case, results) in runs.filter(|(case, _)| !case.cannot_repeat()) {
-        for signature in Signature::all(case, results) {
-            if kinds.iter().all(|(.., known)| *known != signature) {
-                kinds.push((case, results, signature));
+    let mut kinds: Vec<(&Trial, Signature)> = Vec::new();
+    for trial in runs.filter(|trial| !trial.case.cannot_repeat()) {
+        for signature in trial.signatures() {
+            if kinds.iter().all(|(_, known)| *known != signature) {
+                kinds.push((trial, signature));
             }
         }
     }
-    kinds.sort_by_key(|(_, results, _)| std::cmp::Reverse(results.overall));
-    let is_dear = kinds.iter().any(|(case, ..)| case.deployment().is_foreign());
+    kinds.sort_by_key(|(trial, _)| std::cmp::Reverse(trial.results.overall));
+    let is_dear = kinds.iter().any(|(trial, _)| trial.case.deployment().is_foreign());
     let ends = now() + if is_dear { BUDGET_WITH_PROGRAMS } else { BUDGET };
     let mut smallest = Vec::new();
-    for (case, _, signature) in kinds {
-        let Some(shrunk) = cut_down(case, &signature, ends.saturating_duration_since(now())) else { continue };
+    for (trial, signature) in kinds {
+        let Some(shrunk) = cut_down(trial, &signature, ends.saturating_duration_since(now())) else { continue };
         let anomaly = if smallest.is_empty() { String::new() } else { format!("-{}", signature.anomaly) };
         let folder = out.join(format!("{}{anomaly}-shrunk", capsule::name(&shrunk.trial.case)));
         // The latest run stays the whole one: scripts read its files.
         let files = shrunk.trial.files(&folder, redis_version, None);
         files.and_then(|files| capsule::write(&folder, &files)).map_err(|error| unwritten(&folder, &error))?;
-        let before = Size::of(case);
+        let before = Size::of(&trial.case);
         smallest.push(Smallest { before, shrunk, folder });
     }
     Ok(smallest)
 }
 
-fn cut_down(case: &Case, signature: &Signature, budget: Duration) -> Option<Shrunk> {
+fn cut_down(trial: &Trial, signature: &Signature, budget: Duration) -> Option<Shrunk> {
     if budget.is_zero() || interrupt::came() {
         return None;
     }
     let bar = bar::searching();
     let progress = |size: &Size, runs: usize| bar::found(&bar, size, runs);
-    let began = now();
-    let trial = Trial::of(case.clone()).ok()?;
-    let budget = budget.checked_sub(began.elapsed())?;
     let options = Options { jobs: cores(), budget, stop: &interrupt::came, progress: &progress };
-    let shrunk = shrink(trial, signature, &options).ok();
+    let shrunk = shrink(trial.clone(), signature, &options).ok();
     bar.finish_and_clear();
-    shrunk.filter(|shrunk| shrunk.trial.case.plan != case.plan)
+    shrunk.filter(|shrunk| shrunk.trial.case.plan != trial.case.plan)
 }
 
 impl Smallest {
@@ -87,6 +82,6 @@ impl Smallest {
 }
 
 #[expect(clippy::disallowed_methods, reason = "the budget is real time")]
-fn now() -> Instant {
+pub(super) fn now() -> Instant {
     Instant::now()
 }

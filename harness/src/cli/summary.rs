@@ -14,6 +14,7 @@ use crate::again::Caller;
 use crate::capsule;
 use crate::cluster::NO_REPLAY;
 use crate::judge::{Judged, Overall};
+use crate::pipeline::Trial;
 use crate::plan::case::Case;
 use crate::report::{Report, count};
 
@@ -46,9 +47,10 @@ impl Summary<'_> {
         let folder = smallest.first().map_or(&shown.folder, |smallest| &smallest.folder);
         if let Some(smallest) = smallest.first() {
             story(smallest);
-        } else if let Some((_, evidence)) = shown.results.evidence().next() {
+        } else if let Some(trial) = &shown.trial {
             say_finding(&format!("seed {}:", shown.case.seed));
-            tell_evidence(evidence);
+            report(trial).promised_and_happened().iter().for_each(|(name, line)| output::say_named(name, line));
+            trial.results.evidence().take(1).for_each(|(_, evidence)| tell_evidence(evidence));
         }
         if let Some(hint) = shown.hint {
             say(&format!("hint    {hint}"));
@@ -96,15 +98,12 @@ fn story(Smallest { before, shrunk, .. }: &Smallest) {
         format!("{} and {}", count(size.faults, "fault"), count(size.operations, "operation"))
     };
     say_finding(&format!("{}, cut down from {} to {}:", shrunk.signature, sizes(before), sizes(&after)));
-    let report = Report {
-        case: &shrunk.trial.case,
-        recording: &shrunk.trial.recording,
-        results: &shrunk.trial.results,
-        replay: "",
-        frequency: None,
-    };
-    report.summary().iter().for_each(|(name, line)| output::say_named(name, line));
+    report(&shrunk.trial).summary().iter().for_each(|(name, line)| output::say_named(name, line));
     shrunk.trial.results.evidence_of(&shrunk.signature).into_iter().for_each(tell_evidence);
+}
+
+fn report(Trial { case, recording, results }: &Trial) -> Report<'_> {
+    Report { case, recording, results, replay: "", frequency: None }
 }
 
 fn replay(case: &Case, folder: &Path) -> String {

@@ -7,8 +7,9 @@ use super::Overall;
 /// A run that differs from another in one thing.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Experiment {
-    /// The step of the schedule that was changed.
-    pub step: u32,
+    /// The step of the schedule that was changed; `None` for [`Change::UsualDisks`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub step: Option<u32>,
     /// What was different about it.
     #[serde(flatten)]
     pub change: Change,
@@ -18,7 +19,7 @@ pub struct Experiment {
     pub overall: Overall,
 }
 
-/// How a fault was changed.
+/// How a fault was changed, or what else.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "change", rename_all = "kebab-case")]
 pub enum Change {
@@ -38,4 +39,6 @@ pub enum Change {
         /// When it was sent, in milliseconds.
         sent_ms: u64,
     },
+    /// No disk was slower than usual.
+    UsualDisks,
 }

@@ -6,6 +6,7 @@ use std::time::Duration;
 use netsplit_checker::{Evidence, Operation, Value};
 use netsplit_systems::node::monitor::states::Says;
 
+use super::headline::LONGEST_REASON;
 use super::story::Story;
 use super::words;
 
@@ -14,13 +15,23 @@ const LEADERS: usize = 2;
 
 /// A sentence or two; `None` where nodes say nothing of it.
 pub(super) fn sentence(story: &Story<'_>) -> Option<String> {
-    let (_, evidence) = story.witness()?;
+    let Some((_, evidence)) = story.witness() else { return stuck(story) };
     let read = story.operation(evidence.culprit?)?;
     match evidence.anomaly.as_str() {
         "lost" => lost(story, evidence, read),
         "stale-read" => stale(story, evidence, read),
         _ => None,
     }
+}
+
+/// What the first node that did not come back was seen to do.
+fn stuck(story: &Story<'_>) -> Option<String> {
+    let stuck = story.results.stuck.first()?;
+    Some(format!(
+        "The last try to ask {} ended with: {}.",
+        stuck.node,
+        words::clipped_to(&stuck.reason, LONGEST_REASON)
+    ))
 }
 
 /// An acknowledged value that a later read does not show.

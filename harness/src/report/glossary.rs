@@ -40,12 +40,26 @@ const WORDS: [(&str, &str); 14] = [
 ];
 
 /// What a reader must not conclude.
-pub(super) const BLIND: [&str; 5] = [
-    "A valid run is one run without a contradiction. It is no proof: another seed, another schedule or a longer run may find one.",
-    "Judged is what clients were answered, and what nodes say of themselves: who leads, whom they voted for, what is committed, and in which of their lives they are. State that nobody read, and operations that the workload does not have, are not seen.",
-    "Operations that ended as info can excuse many answers: the more of them, the weaker the test. The share of ok says how many there are.",
+pub(super) fn blind(are_programs: bool) -> Vec<String> {
+    let [judged, computing] = if are_programs { OF_PROGRAMS } else { OF_RUST_NODES };
+    let all = [
+        "A valid run is one run without a contradiction. It is no proof: another seed, another schedule or a longer run may find one.",
+        &format!("{judged} State that nobody read, and operations that the workload does not have, are not seen."),
+        "Operations that ended as info can excuse many answers: the more of them, the weaker the test. The share of ok says how many there are.",
+        computing,
+        "Faults beyond those in the table were not tried, and of those that hit no message and no operation only what they leave behind was.",
+    ];
+    all.map(str::to_owned).to_vec()
+}
+
+/// What is judged, and what computing is like.
+const OF_RUST_NODES: [&str; 2] = [
+    "Judged is what clients were answered, and what nodes say of themselves: who leads, whom they voted for, what is committed, and how often they were started.",
     "Time is simulated and code runs in no time: slow processors and races between threads inside one node do not occur.",
-    "Faults beyond those in the table were not tried, and of those that hit no message and no operation only what they leave behind was.",
+];
+const OF_PROGRAMS: [&str; 2] = [
+    "Judged is what clients were answered, and how programs ended.",
+    "Under simulated time code runs in no time, and one thread at a time: races between threads are looked for only under the nemesis interleave, and those of memory ordering not at all.",
 ];
 
 /// A belief about networks that is false (Deutsch and Gosling, Sun Microsystems, 1994–1997).

@@ -51,11 +51,7 @@ pub(super) fn promised(story: &Story<'_>) -> String {
     let families: Vec<String> = story.families().into_iter().map(words::clipped).collect();
     let under = under(&families);
     match system.claim_under(&story.families()) {
-        Some(claim) if claim.weakened => {
-            let level = claim.level.word();
-            format!("{name} is checked for being {level} {under}, though it leaves out a rule that this takes")
-        }
-        Some(claim) if story.case.deployment().is_foreign() => {
+        Some(claim) if claim.weakened || story.case.deployment().is_foreign() => {
             format!("{name} is checked for being {} {under}", claim.level.word())
         }
         Some(claim) => format!("{name} promises to be {} {under}", claim.level.word()),
@@ -88,7 +84,8 @@ pub(super) fn seen(story: &Story<'_>) -> String {
             if results.effects.is_empty() {
                 format!("{stuck} did not answer the final reads, though nothing had failed")
             } else {
-                format!("after every fault was healed, {stuck} did not come back")
+                let within = words::about(story.case.time_to_come_back());
+                format!("{stuck} did not come back within {within} after every fault was healed")
             }
         }
         Overall::Unknown => "a checker could not decide whether it is so".to_owned(),
@@ -261,7 +258,7 @@ fn verdict(judged: &Judged) -> String {
 }
 
 /// Room for the end of a process: what it was asked last, and why it ended.
-const LONGEST_REASON: usize = 300;
+pub(super) const LONGEST_REASON: usize = 300;
 
 fn stuck(stuck: &Stuck) -> String {
     let last = stuck.last_answer_ms.map_or_else(

@@ -11,6 +11,7 @@
 //! | [`named_faults`], [`beyond`] | which story is that of this run |
 //! | [`axis`], [`timeline`], [`flights`], [`space_time`], [`logged`], [`rates`], [`latency`], [`availability`], [`clocks`], [`agreement`] | the figures |
 //! | [`readers`] | what the messages of real programs say |
+//! | [`program_log`], [`log_relevance`] | how the lines that they log are shown, and which of them |
 //! | [`page`], [`markdown`], [`terminal`] | the three forms |
 //!
 //! All are pure functions of the run: the same run gives the same bytes. Everything that comes from a history is hostile
@@ -122,6 +123,11 @@ impl Report<'_> {
     /// What was promised, what happened, why, and what cures it: a word, and a sentence or a few.
     pub(crate) fn summary(&self) -> Vec<(&'static str, String)> {
         summary::lines(&Story::of(self))
+    }
+
+    /// The first two of these, which take no other run.
+    pub(crate) fn promised_and_happened(&self) -> [(&'static str, String); 2] {
+        summary::promised_and_happened(&Story::of(self))
     }
 
     /// For a terminal: without the figures, and without what only some readers want.

@@ -17,7 +17,7 @@ pub(super) fn sections(story: &Story<'_>) -> Vec<Section> {
     sections.push(model::section(story));
     sections.push(frequency::section(story));
     sections.push(Section::new("replay", "Run it again", again(story)));
-    let limits = glossary::BLIND.map(str::to_owned).to_vec();
+    let limits = glossary::blind(story.case.deployment().is_foreign());
     let run = [
         Section::new("numbers", "Numbers", numbers::blocks(story)),
         Section::new("tried", "What was tried", tried::blocks(story)),

@@ -1,6 +1,7 @@
 //! What would have prevented it, at what cost, and whether it does: a run that is small enough is done again on the variant that has
 //! the remedy, and nothing is recommended that fails there, too.
 
+use netsplit_checker::Operation;
 use netsplit_systems::story::Failure;
 
 use super::document::Block;
@@ -21,6 +22,8 @@ pub(super) struct Tried {
     overall: Overall,
     /// What the operation answered there that can't be explained here.
     answer: Option<String>,
+    /// An operation of the witness that was acknowledged here and not there, with its error: who answers nothing contradicts nothing.
+    unacknowledged: Option<(u64, String)>,
 }
 
 impl Tried {
@@ -51,19 +54,43 @@ fn run(story: &Story<'_>, failure: &Failure) -> Option<Tried> {
     if case.deployment().is_foreign() && results.stats.overall.ok == 0 {
         return None;
     }
-    let culprit = story.witness().and_then(|(_, evidence)| story.operation(evidence.culprit?));
+    let operations = recording.history.operations().ok()?;
+    let witness = story.witness().map(|(_, evidence)| evidence);
+    let culprit = witness.and_then(|evidence| story.operation(evidence.culprit?));
     let answer = culprit.and_then(|culprit| {
-        let before = |operation: &&netsplit_checker::Operation<'_>| {
-            operation.process() == culprit.process() && operation.invoked_at < culprit.invoked_at
-        };
-        let nth = story.operations.iter().filter(before).count();
-        let operations = recording.history.operations().ok()?;
-        let same = operations.iter().filter(|operation| operation.process() == culprit.process()).nth(nth)?;
-        let is_same = same.f() == culprit.f() && same.invocation.key == culprit.invocation.key;
+        let same = counterpart(story, culprit, &operations).filter(|same| words::class(same) == "ok")?;
         // Where operations take longer, the old answer may be right, and would look like no cure.
-        words::answer(same).filter(|answer| is_same && Some(answer) != words::answer(culprit).as_ref())
+        words::answer(same).filter(|answer| Some(answer) != words::answer(culprit).as_ref())
     });
-    Some(Tried { variant, overall: results.overall, answer })
+    let named = witness.iter().flat_map(|evidence| &evidence.operations).filter_map(|&index| story.operation(index));
+    let unacknowledged = named.filter(|operation| words::class(operation) == "ok").find_map(|operation| {
+        let same = counterpart(story, operation, &operations).filter(|same| words::class(same) != "ok")?;
+        Some((operation.index(), words::answer(same).unwrap_or_default()))
+    });
+    Some(Tried { variant, overall: results.overall, answer, unacknowledged })
+}
+
+/// The operation of another run of the same plan that was asked in the place of this one.
+fn counterpart<'o, 'h>(
+    story: &Story<'_>,
+    one: &Operation<'_>,
+    others: &'o [Operation<'h>],
+) -> Option<&'o Operation<'h>> {
+    let is_final = |operation: &Operation<'_>| operation.invocation.time >= story.healed();
+    // A client whose operation has no known outcome goes on as another process.
+    let client = |operation: &Operation<'_>| operation.process().checked_rem(story.case.scripts.len() as u64);
+    let is_alike = |other: &&Operation<'_>| {
+        let (theirs, its) = (other.invocation, one.invocation);
+        // A final read is asked again until it is answered.
+        let is_in_its_place = if is_final(one) {
+            is_final(other) && theirs.node == its.node && words::class(other) == "ok"
+        } else {
+            !is_final(other) && client(other) == client(one)
+        };
+        is_in_its_place && theirs.f == its.f && theirs.key == its.key && theirs.value == its.value
+    };
+    let nth = story.operations.iter().filter(is_alike).position(|other| other.index() == one.index())?;
+    others.iter().filter(|other| is_alike(other)).nth(nth)
 }
 
 /// In a sentence or two, if the run was done again with it and held.
@@ -75,8 +102,11 @@ pub(super) fn tried_cure(story: &Story<'_>, failure: &Failure) -> Option<String>
 fn describe(story: &Story<'_>, tried: &Tried) -> String {
     let Tried { variant, .. } = tried;
     let under = if story.case.schedule.is_empty() { "" } else { " under the same faults" };
-    let answer = tried.answer.as_ref();
-    let answer = answer.map_or_else(String::new, |answer| format!(", and the answer is {}", words::clipped(answer)));
+    let answer = match (&tried.unacknowledged, &tried.answer) {
+        (Some((index, error)), _) => format!(", but #{index} is not acknowledged there ({})", words::clipped(error)),
+        (None, Some(answer)) => format!(", and the answer is {}", words::clipped(answer)),
+        (None, None) => String::new(),
+    };
     if tried.held() {
         format!("Tried: on {variant} the same operations{under} contradict nothing{answer}.")
     } else {

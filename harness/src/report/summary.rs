@@ -13,17 +13,28 @@ pub(super) type Line = (&'static str, String);
 
 /// The lines.
 pub(super) fn lines(story: &Story<'_>) -> Vec<Line> {
-    all(story).into_iter().map(|(name, line)| (name, words::without_hosts(&line))).collect()
+    promised_and_happened(story).into_iter().chain(others(story).into_iter().map(short)).collect()
 }
 
-fn all(story: &Story<'_>) -> Vec<Line> {
+fn short((name, line): Line) -> Line {
+    (name, words::without_hosts(&line))
+}
+
+/// The first two, which take no other run.
+pub(super) fn promised_and_happened(story: &Story<'_>) -> [Line; 2] {
     let claim = story.case.promised();
     let meaning = if story.is_beyond() { String::new() } else { format!(": {}", meaning(claim.level)) };
-    let promised = format!("{}{meaning}.", headline::promised(story));
+    let is_weakened = story.case.system.claim_under(&story.families()).is_some_and(|claim| claim.weakened);
+    let weakened = if is_weakened { " Its design leaves out a rule that is needed for that." } else { "" };
+    let promised = format!("{}{meaning}.{weakened}", headline::promised(story));
     let happened = format!("{}.", words::capitalised(&headline::seen(story)));
-    let mut lines = vec![("promised", promised), ("happened", happened)];
+    [("promised", promised), ("happened", happened)].map(short)
+}
+
+fn others(story: &Story<'_>) -> Vec<Line> {
+    let mut lines = Vec::new();
     match story.results.overall {
-        Overall::Valid if !claim.weakened => {
+        Overall::Valid if !story.case.promised().weakened => {
             lines.push(("cost", format!("{}.", words::capitalised(story.case.system.gives_up))));
         }
         Overall::Invalid | Overall::Liveness => {
@@ -51,6 +62,6 @@ pub(super) fn meaning(level: Level) -> &'static str {
         Level::Eventual => {
             "once writes and faults have ended, all nodes show the same, and nothing acknowledged is lost"
         }
-        Level::Fifo => "what one node sends another arrives once, and in order",
+        Level::Fifo => "what one node sends another arrives in the order in which it was sent, if it arrives",
     }
 }

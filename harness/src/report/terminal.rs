@@ -19,7 +19,7 @@ pub struct Paper {
 }
 
 /// Parts that a terminal leaves to the page.
-const LEFT_OUT: [&str; 2] = ["overview", "others"];
+const LEFT_OUT: [&str; 3] = ["overview", "orders", "others"];
 
 /// The whole text.
 pub(super) fn terminal(story: &Story<'_>, paper: Paper) -> String {

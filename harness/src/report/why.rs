@@ -22,24 +22,43 @@ pub(super) fn sentence(story: &Story<'_>) -> Option<String> {
         return None;
     }
     let faults: Vec<Fault<'_>> = story.faults().collect();
-    if faults.is_empty() && story.case.dead.is_empty() {
-        let slow = story.case.slow_disks().map(|disks| format!("Nothing fails in this run, but {disks}."));
-        return Some(slow.unwrap_or_else(|| "It takes no fault: this run has none.".to_owned()));
-    }
+    let of_disks = of_disks(story);
+    let of_faults = if !faults.is_empty() || !story.case.dead.is_empty() {
+        of_faults(story, &faults)
+    } else if of_disks.is_none() {
+        "It takes no fault: this run has none.".to_owned()
+    } else {
+        "Nothing fails in this run.".to_owned()
+    };
+    Some(of_faults + &of_disks.unwrap_or_default())
+}
+
+/// Of the slow disks that the run has, unless it happens with usual ones, too.
+fn of_disks(story: &Story<'_>) -> Option<String> {
+    let disks = words::capitalised(&story.case.slow_disks()?);
+    Some(match story.results.experiments.iter().find(|one| one.change == Change::UsualDisks) {
+        Some(one) if one.shows => return None,
+        Some(one) => format!(" {disks}. With usual disks, {}.", happens(story, one)),
+        None => format!(" {disks}; usual disks were not tried."),
+    })
+}
+
+/// Which of its faults it takes.
+fn of_faults(story: &Story<'_>, faults: &[Fault<'_>]) -> String {
     let needed: Vec<String> = faults.iter().filter_map(|fault| needed(story, fault)).collect();
     let tried = story.results.experiments.iter().filter(|one| one.change == Change::Without).count();
-    let is_tried = |fault: &Fault<'_>| story.results.experiments.iter().any(|one| one.step == fault.step);
+    let is_tried = |fault: &Fault<'_>| story.results.experiments.iter().any(|one| one.step == Some(fault.step));
     let untried = match faults.iter().filter(|fault| fault.effective && !is_tried(fault)).count() {
         0 => String::new(),
         count => format!(" Not tried: {}.", words::count(count, "other fault")),
     };
     if !needed.is_empty() {
-        return Some(needed.join(" ") + &untried);
+        return needed.join(" ") + &untried;
     }
     let hit = words::count(faults.iter().filter(|fault| fault.effective).count(), "fault");
     let question =
         if faults.len() == 1 { "whether it takes the fault".to_owned() } else { format!("which of {hit} it takes") };
-    Some(if tried > 0 {
+    if tried > 0 {
         format!(
             "No cause is known: it still happens in {} with one fault left out.{untried}",
             words::count(tried, "run")
@@ -48,12 +67,12 @@ pub(super) fn sentence(story: &Story<'_>) -> Option<String> {
         format!("It was not tried {question}: this run can't be done again.")
     } else {
         format!("It was not tried {question}: `netsplit shrink` does that.")
-    })
+    }
 }
 
 /// A fault without which it does not happen.
 fn needed(story: &Story<'_>, fault: &Fault<'_>) -> Option<String> {
-    let of_it: Vec<&Experiment> = story.results.experiments.iter().filter(|one| one.step == fault.step).collect();
+    let of_it: Vec<&Experiment> = story.results.experiments.iter().filter(|one| one.step == Some(fault.step)).collect();
     let without = of_it.iter().find(|one| one.change == Change::Without && !one.shows)?;
     let name = words::capitalised(&words::clipped(&fault.name));
     // The stop may be what does the harm.
@@ -68,7 +87,7 @@ fn needed(story: &Story<'_>, fault: &Fault<'_>) -> Option<String> {
 /// A part of a fault that is enough for the harm, as the condition under which there would have been none.
 fn less(change: &Change, fault: &Fault<'_>) -> Option<String> {
     match change {
-        Change::Without => None,
+        Change::Without | Change::UsualDisks => None,
         Change::Shorter { lasts_ms } => {
             let earlier = (fault.to.saturating_sub(fault.from)).checked_sub(Duration::from_millis(*lasts_ms))?;
             Some(format!("if it ends {} earlier", words::about(earlier)))
@@ -92,11 +111,13 @@ fn happens(story: &Story<'_>, one: &Experiment) -> String {
             "one of its findings is gone".to_owned()
         }
         (_, Overall::Unknown) => "a checker can't decide".to_owned(),
+        // Who does not answer shows no loss, and rules none out.
+        (_, Overall::Liveness) => "nodes do not come back instead".to_owned(),
+        (_, Overall::Invalid) => "another promise is broken instead".to_owned(),
         ("lost", _) => "nothing is lost".to_owned(),
         ("stale-read", _) => "no read is stale".to_owned(),
         ("stuck", _) => "all nodes come back".to_owned(),
         (_, Overall::Valid | Overall::Vacuous) => "no promise is broken".to_owned(),
-        _ => "this does not happen".to_owned(),
     }
 }
 
@@ -108,9 +129,10 @@ pub(super) fn blocks(story: &Story<'_>) -> Option<Vec<Block>> {
     }
     let mut table = Table::words("The same run, but for one thing", &["what was different", "what it showed"]);
     for one in experiments {
-        let Some(fault) = story.faults().find(|fault| fault.step == one.step) else { continue };
-        let name = words::clipped(&fault.name);
+        let fault = story.faults().find(|fault| Some(fault.step) == one.step);
+        let name = fault.map(|fault| words::clipped(&fault.name)).unwrap_or_default();
         let different = match &one.change {
+            Change::UsualDisks => "no disk is slower than usual".to_owned(),
             Change::Without => format!("without: {name}"),
             Change::Shorter { lasts_ms } => {
                 format!("it lasts {}: {name}", words::about(Duration::from_millis(*lasts_ms)))

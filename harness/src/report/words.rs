@@ -74,8 +74,11 @@ pub(crate) fn leader_named(fault: &str) -> Cow<'_, str> {
     }
 }
 
-/// The beginning of a sentence.
+/// The beginning of a sentence. A name such as `n5` stays as it is written.
 pub(crate) fn capitalised(text: &str) -> String {
+    if text.split(' ').next().is_some_and(|first| first.contains(|c: char| c.is_ascii_digit())) {
+        return text.to_owned();
+    }
     let mut letters = text.chars();
     letters.next().map_or_else(String::new, |first| first.to_uppercase().chain(letters).collect())
 }
@@ -163,5 +166,15 @@ pub(crate) fn answer(operation: &Operation<'_>) -> Option<String> {
             Some(items) if items.len() > 6 => Some(format!("{} elements", items.len())),
             _ => Some(answer.to_string()),
         },
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_sentence_that_begins_with_a_name_keeps_it_as_it_is() {
+        assert_eq!(["n5 forgot", "crash n5"].map(capitalised), ["n5 forgot", "Crash n5"]);
     }
 }

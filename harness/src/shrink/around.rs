@@ -6,16 +6,21 @@ use std::collections::BTreeSet;
 use netsplit_nemesis::{Fault, Step};
 use netsplit_workloads::{Op, Planned};
 
-use super::Search;
 use super::ddmin::ddmin;
 use super::guesses::{end_ms, nearest, only, with};
-use super::passes::{Place, cut, evidence, named, pinned, places, without};
+use super::passes::{Place, cut, earliest, named, pinned, places, without};
 use super::times::earlier;
+use super::{Search, nodes, together};
 use crate::plan::Plan;
 use crate::simulate::redis_kind::NoRedis;
 
 /// So many other operations are tried with those of the witness.
 const OTHERS: [usize; 5] = [0, 2, 12, 50, 200];
+
+/// So many faults in a row are tried alone, and so many such rows. The budget is looked at after so many tries.
+const FEW_FAULTS: usize = 3;
+const ROWS: usize = 3;
+const AT_ONCE: usize = 2;
 
 /// A load is thinned to one in so many writes.
 const PARTS: usize = 3;
@@ -47,9 +52,55 @@ fn suspects<'p>(search: &Search<'_>, alone: &'p Plan) -> Vec<&'p Step> {
     near.first().into_iter().chain(heaviest).copied().collect()
 }
 
+/// Nothing after the last operation of the witness but the final reads: what these show was most likely wrong by then.
+pub(super) fn prefix(search: &mut Search<'_>) -> Result<(), NoRedis> {
+    let Around { pinned, witness, .. } = Around::of(search);
+    let Some(last_ms) = witness.iter().map(|(client, at)| pinned.scripts[*client][*at].at_ms).max() else {
+        return Ok(());
+    };
+    let mut plan = pinned.clone();
+    plan.schedule.retain(|step| step.at_ms <= last_ms + pinned.deadline_ms);
+    let ends_ms = plan.schedule.iter().map(Step::ends_ms).fold(last_ms + pinned.deadline_ms, u64::max);
+    if plan.schedule.len() < search.plan().schedule.len() {
+        advance(search, vec![cut(&plan, ends_ms.min(plan.length_ms), search.workload())])?;
+    }
+    Ok(())
+}
+
+/// A few faults in a row, the last ones first, with the load of their time. To leave out earlier faults changes who wins later elections, so that
+/// each is tried with the nodes in one another's places, too.
+pub(super) fn few_faults(search: &mut Search<'_>) -> Result<(), NoRedis> {
+    if search.plan().schedule.len() <= FEW_FAULTS {
+        return Ok(());
+    }
+    let Around { pinned, witness, others } = Around::of(search);
+    let schedule = together::all(&pinned.schedule);
+    let rows = schedule.windows(FEW_FAULTS.min(schedule.len()).max(1)).rev().take(ROWS);
+    let plans = rows.map(|row| {
+        let ends_ms = row.iter().map(Step::ends_ms).max().unwrap_or(0);
+        let is_meanwhile =
+            |(client, at): &&Place| (row[0].at_ms..ends_ms).contains(&pinned.scripts[*client][*at].at_ms);
+        let load = witness.iter().chain(others.iter().filter(is_meanwhile).take(OTHERS[4])).copied().collect();
+        at_the_start(search, &with(&only(search, &pinned, &load), &row.iter().collect::<Vec<_>>()))
+    });
+    let plans: Vec<Plan> = plans.collect();
+    let orders = nodes::orders(&pinned.nodes);
+    for plan in &plans {
+        for orders in orders.chunks(AT_ONCE) {
+            // It is a gamble: the rest of the budget is for what surely helps.
+            if search.oracle.is_half_spent()
+                || advance(search, orders.iter().map(|order| nodes::reordered(plan, order)).collect())?.is_some()
+            {
+                return Ok(());
+            }
+        }
+    }
+    Ok(())
+}
+
 /// Leaves out other operations than those of the witness, in chunks that halve.
 pub(super) fn others(search: &mut Search<'_>) -> Result<(), NoRedis> {
-    let witness = evidence(search).next().map(|evidence| named(search, evidence)).unwrap_or_default();
+    let witness = earliest(search).map(|evidence| named(search, evidence)).unwrap_or_default();
     let kept: Vec<Planned> = witness.iter().map(|(client, at)| search.plan().scripts[*client][*at].clone()).collect();
     let others = |plan: &Plan| -> Vec<Place> {
         places(plan).into_iter().filter(|(client, at)| !kept.contains(&plan.scripts[*client][*at])).collect()
@@ -128,10 +179,13 @@ struct Around {
 impl Around {
     fn of(search: &Search<'_>) -> Around {
         let mut pinned = pinned(search);
-        let first = evidence(search).next();
-        let witness = first.map(|evidence| named(search, evidence)).unwrap_or_default();
-        let named: Vec<Planned> = witness.iter().map(|(client, at)| pinned.scripts[*client][*at].clone()).collect();
+        let first = earliest(search);
+        let mut witness = first.map(|evidence| named(search, evidence)).unwrap_or_default();
         let has_no_final_read = first.is_some_and(|evidence| evidence.operations.len() == witness.len());
+        if witness.is_empty() {
+            witness = last_asked(search, &pinned);
+        }
+        let named: Vec<Planned> = witness.iter().map(|(client, at)| pinned.scripts[*client][*at].clone()).collect();
         if let Some(last_ms) = named.iter().map(|planned| planned.at_ms).max().filter(|_| has_no_final_read) {
             let length_ms = (last_ms + pinned.deadline_ms).min(pinned.length_ms);
             pinned = Plan { finale: Vec::new(), quiet_ms: 0, ..cut(&pinned, length_ms, search.workload()) };
@@ -156,6 +210,13 @@ impl Around {
         }
         plan
     }
+}
+
+/// No operation proves that a node is stuck. What was asked last before it fell silent shows when that began.
+fn last_asked(search: &Search<'_>, pinned: &Plan) -> BTreeSet<Place> {
+    let silent_ms = search.trial.results.stuck.iter().filter_map(|stuck| stuck.last_answer_ms).min();
+    let is_before = |(client, at): &Place| silent_ms.is_some_and(|ms| pinned.scripts[*client][*at].at_ms <= ms);
+    places(pinned).into_iter().rfind(is_before).into_iter().collect()
 }
 
 /// Its own, or those of the steps of a transaction.

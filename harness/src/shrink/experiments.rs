@@ -1,11 +1,13 @@
-//! What it takes of a shrunk run: the run without each fault, with a shorter one, and with a message let through that a cut took.
+//! What it takes of a shrunk run: the run without each fault, with usual disks, with a shorter fault, and with a message let through that a cut
+//! took.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use netsplit_nemesis::{CutKind, Fault, Step};
 use netsplit_systems::net::message_log::MessageEvent;
 
 use super::Search;
+use super::oracle::Variation;
 use crate::judge::experiment::{Change, Experiment};
 use crate::pipeline::Trial;
 use crate::plan::Plan;
@@ -24,10 +26,10 @@ const UNIT_MS: u64 = 10;
 /// Makes them, as far as the budget goes.
 pub(super) fn experiments(search: &Search<'_>) -> Result<Vec<Experiment>, NoRedis> {
     let plan = search.plan();
-    let steps = plan.schedule.iter().take(FAULTS);
-    let mut made =
-        search.oracle.compared(steps.map(|step| (step.id, Change::Without, without(plan, step))).collect())?;
-    let needed: BTreeSet<u32> = made.iter().filter(|one| !one.shows).map(|one| one.step).collect();
+    let faults = plan.schedule.iter().take(FAULTS).map(|step| (Some(step.id), Change::Without, without(plan, step)));
+    let usual = || (None, Change::UsualDisks, Plan { syncs_ms: BTreeMap::new(), ..plan.clone() });
+    let mut made = search.oracle.compared(faults.chain((!plan.syncs_ms.is_empty()).then(usual)).collect())?;
+    let needed: BTreeSet<u32> = made.iter().filter(|one| !one.shows).filter_map(|one| one.step).collect();
     for step in plan.schedule.iter().filter(|step| needed.contains(&step.id)) {
         made.extend(shorter(search, step)?);
         let passing = let_pass(&search.trial, step).into_iter().take(MESSAGES);
@@ -53,7 +55,7 @@ fn shorter(search: &Search<'_>, step: &Step) -> Result<Vec<Experiment>, NoRedis>
         }
         let mut plan = search.plan().clone();
         plan.schedule.iter_mut().filter(|other| other.id == step.id).for_each(|step| step.lasts_ms = lasts_ms);
-        let made = search.oracle.compared(vec![(step.id, Change::Shorter { lasts_ms }, plan)])?;
+        let made = search.oracle.compared(vec![(Some(step.id), Change::Shorter { lasts_ms }, plan)])?;
         let Some(one) = made.into_iter().next() else { break };
         let (bound, end) = if one.shows { (&mut most_ms, 1) } else { (&mut least_ms, 0) };
         *bound = lasts_ms;
@@ -64,7 +66,7 @@ fn shorter(search: &Search<'_>, step: &Step) -> Result<Vec<Experiment>, NoRedis>
 
 /// For each link that a cut closes, the run in which it closes only when the first message has passed that it took there and that is about
 /// what the operations are about.
-fn let_pass(trial: &Trial, step: &Step) -> Vec<(u32, Change, Plan)> {
+fn let_pass(trial: &Trial, step: &Step) -> Vec<Variation> {
     let plan = &trial.case.plan;
     let is_steady = !matches!(step.fault, Fault::Flap { .. } | Fault::OneWay { .. });
     let Some(kind) = step.fault.cut_kind().filter(|_| is_steady) else { return Vec::new() };
@@ -85,7 +87,7 @@ fn let_pass(trial: &Trial, step: &Step) -> Vec<(u32, Change, Plan)> {
         links.insert((from, to));
         let change = Change::LetsPass { from: from.to_owned(), to: to.to_owned(), sent_ms };
         runs.push((
-            step.id,
+            Some(step.id),
             change,
             closing_later(trial, step, kind, [from, to], due_ms + plan.tick_ms, &impact.hosts),
         ));

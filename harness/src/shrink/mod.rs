@@ -9,7 +9,7 @@
 //! | `together` | one fault in the place of several that overlap |
 //! | `ddmin` | removes what can be removed, in chunks that halve (Zeller & Hildebrandt, IEEE TSE 2002) |
 //! | `passes` | when operations begin, and what can be left out: the end, families of faults, faults, operations, final reads, clients |
-//! | `nodes` | leaving out nodes, and what it does to everything that names them |
+//! | `nodes` | leaving out nodes, sparing them a fault, putting them in one another's places |
 //! | `experiments` | what the smallest run shows without each of its faults, and with less of them |
 //! | `times` | closing gaps, and round numbers |
 //!

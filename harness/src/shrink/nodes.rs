@@ -1,9 +1,12 @@
-//! Leaving out nodes, and with a node its links, its place in every fault, and what is asked of it.
+//! Leaving out nodes, and with a node its links, its place in every fault, and what is asked of it; and putting nodes in one another's places.
 
-use netsplit_nemesis::{Fault, Step};
+use std::collections::BTreeMap;
+
+use netsplit_nemesis::{Fault, Step, Target};
 use serde_json::Value;
 
 use super::Search;
+use super::ddmin::ddmin;
 use crate::plan::Plan;
 use crate::simulate::redis_kind::NoRedis;
 
@@ -23,6 +26,63 @@ pub(super) fn drop_nodes(search: &mut Search<'_>) -> Result<(), NoRedis> {
             return Ok(());
         }
     }
+}
+
+/// Spares hosts of the faults that hit several: of a crash of all, that of one worker may be what does the harm.
+pub(super) fn spare_hosts(search: &mut Search<'_>) -> Result<(), NoRedis> {
+    let hosts = |step: &Step| -> Vec<(u32, Target)> {
+        let targets = step.fault.targets();
+        targets.iter().filter(|_| targets.len() > 1).map(|target| (step.id, target.clone())).collect()
+    };
+    let without = |plan: &Plan, spared: &[(u32, Target)]| {
+        let mut plan = plan.clone();
+        for step in plan.schedule.iter_mut().filter(|step| spared.iter().any(|(id, _)| *id == step.id)) {
+            let left = step.fault.targets().iter().filter(|target| !spared.contains(&(step.id, (*target).clone())));
+            step.fault = step.fault.with_targets(left.cloned().collect());
+        }
+        plan.schedule.retain(|step| !step.fault.is_void());
+        plan
+    };
+    ddmin(search, |plan| plan.schedule.iter().flat_map(hosts).collect(), without)
+}
+
+/// The nodes as they are, and up to five other orders of them: of three nodes these are all.
+pub(super) fn orders(nodes: &[String]) -> Vec<Vec<String>> {
+    let rotations = |nodes: Vec<String>| (0..nodes.len().min(3)).map(move |by| [&nodes[by..], &nodes[..by]].concat());
+    let mirrored = (nodes.len() > 2).then(|| rotations(nodes.iter().rev().cloned().collect()));
+    rotations(nodes.to_vec()).chain(mirrored.into_iter().flatten()).collect()
+}
+
+/// The plan in which what happens to a node, and what it is asked, is for the one that has its place in `order`.
+pub(super) fn reordered(plan: &Plan, order: &[String]) -> Plan {
+    let names: Names<'_> = plan.nodes.iter().zip(order).collect();
+    let mut reordered = plan.clone();
+    reordered.scripts.iter_mut().flatten().for_each(|planned| rename(&mut planned.node, &names));
+    reordered.schedule.iter_mut().for_each(|step| step.fault = renamed(&step.fault, &names));
+    reordered
+}
+
+/// The new names, by the old ones.
+type Names<'n> = BTreeMap<&'n String, &'n String>;
+
+fn rename(name: &mut String, names: &Names<'_>) {
+    if let Some(new) = names.get(name).copied() {
+        name.clone_from(new);
+    }
+}
+
+fn renamed(fault: &Fault, names: &Names<'_>) -> Fault {
+    fn rename_all(value: &mut Value, names: &Names<'_>) {
+        match value {
+            Value::String(name) => rename(name, names),
+            Value::Array(items) => items.iter_mut().for_each(|item| rename_all(item, names)),
+            Value::Object(fields) => fields.values_mut().for_each(|field| rename_all(field, names)),
+            _ => {}
+        }
+    }
+    let mut value = serde_json::to_value(fault).expect("a fault has a JSON form");
+    rename_all(&mut value, names);
+    serde_json::from_value(value).expect("only names of nodes were changed")
 }
 
 /// The plan without `node` and without what is asked of it.
@@ -82,7 +142,7 @@ fn value_without(value: Value, node: &str) -> Option<Value> {
 
 #[cfg(test)]
 mod tests {
-    use netsplit_nemesis::{CutKind, Target};
+    use netsplit_nemesis::CutKind;
 
     use super::*;
 
@@ -93,6 +153,15 @@ mod tests {
     fn cut(sides: &[&[&str]]) -> Step {
         let sides = sides.iter().map(|side| side.iter().map(|&host| host.to_owned()).collect()).collect();
         step(Fault::Cut { kind: CutKind::Drop, sides })
+    }
+
+    #[test]
+    fn nodes_take_one_anothers_places_and_other_hosts_stay() {
+        let nodes = ["n1", "n2", "n3"].map(str::to_owned);
+        let orders = orders(&nodes);
+        assert_eq!((&orders[0][..], orders.iter().collect::<std::collections::BTreeSet<_>>().len()), (&nodes[..], 6));
+        let renamed = renamed(&cut(&[&["n1", "clients"], &["n3"]]).fault, &nodes.iter().zip(&orders[1]).collect());
+        assert_eq!(renamed, cut(&[&["n2", "clients"], &["n1"]]).fault);
     }
 
     #[test]

@@ -36,6 +36,9 @@ pub(crate) struct Oracle<'a> {
 const CHECKS: u32 = 2;
 const EXPERIMENTS: u32 = 8;
 
+/// A plan that differs in one thing, with the step that this is about.
+pub(super) type Variation = (Option<u32>, Change, Plan);
+
 /// What the workers of one question share.
 struct Question<I> {
     candidates: std::iter::Enumerate<I>,
@@ -124,7 +127,7 @@ impl<'a> Oracle<'a> {
     }
 
     /// What runs show that each differ in one thing, as far as the budget goes.
-    pub(crate) fn compared(&self, runs: Vec<(u32, Change, Plan)>) -> Result<Vec<Experiment>, NoRedis> {
+    pub(super) fn compared(&self, runs: Vec<Variation>) -> Result<Vec<Experiment>, NoRedis> {
         let next = Mutex::new(runs.into_iter().enumerate());
         let made = Mutex::new(Vec::new());
         let work = || -> Result<(), NoRedis> {
@@ -159,6 +162,11 @@ impl<'a> Oracle<'a> {
             self.exhausted.store(true, Ordering::Relaxed);
         }
         self.is_exhausted()
+    }
+
+    /// Whether half of the budget is gone.
+    pub(crate) fn is_half_spent(&self) -> bool {
+        self.started.elapsed() > self.options.budget / 2
     }
 
     /// Whether a candidate was left unasked because the budget was spent.

@@ -40,6 +40,8 @@ pub(super) const PASSES: &[Pass] = &[
 pub(super) const OF_PROGRAMS: &[Pass] = &[
     around::short_runs,
     retimed::transactions,
+    around::prefix,
+    around::few_faults,
     around::operations,
     around::thinner,
     together::stops,
@@ -49,6 +51,7 @@ pub(super) const OF_PROGRAMS: &[Pass] = &[
     around::operations,
     around::others,
     operations,
+    nodes::spare_hosts,
     times::close_gaps,
     end,
     final_reads,
@@ -292,6 +295,18 @@ pub(super) fn evidence<'s>(search: &'s Search<'_>) -> impl Iterator<Item = &'s E
     let all = search.trial.results.evidence();
     all.filter(|(checker, evidence)| *checker == wanted.checker && evidence.anomaly == wanted.anomaly)
         .map(|(_, evidence)| evidence)
+}
+
+/// The evidence that was complete first: the fewest faults can have led to it.
+pub(super) fn earliest<'s>(search: &'s Search<'_>) -> Option<&'s Evidence> {
+    let (events, length_ms) = (&search.trial.recording.history.events, u128::from(search.plan().length_ms));
+    let first_final = events.iter().find(|event| event.time.as_millis() >= length_ms).map(|event| event.index);
+    // What final reads show was wrong when the other operations were done.
+    let last = |evidence: &Evidence| {
+        evidence.operations.iter().copied().filter(|index| first_final.is_none_or(|first| *index < first)).max()
+    };
+    let has_final_read = |evidence: &Evidence| evidence.operations.iter().copied().max() != last(evidence);
+    evidence(search).min_by_key(|evidence| (has_final_read(evidence), last(evidence)))
 }
 
 /// The operations of the scripts that evidence names.

@@ -21,6 +21,11 @@ pub(super) fn stops(search: &mut Search<'_>) -> Result<(), NoRedis> {
     }
 }
 
+/// The schedule with one fault for each such group.
+pub(super) fn all(schedule: &Schedule) -> Schedule {
+    merged(schedule, &groups(schedule), SPANS[0])
+}
+
 /// Which of two beginnings is kept, and which of two ends.
 type Span = [fn(u64, u64) -> u64; 2];
 

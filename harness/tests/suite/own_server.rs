@@ -6,6 +6,7 @@ mod faults;
 mod keys;
 mod protocols;
 mod routes;
+mod shrinking;
 mod verdicts;
 
 use std::fs;

@@ -236,7 +236,8 @@ fn a_claim_is_told_of_the_faults_of_the_run_and_of_no_others() {
     sample.case.plan.nemesis = "none".into();
     says(&sample, "redis promises to be linearizable as long as nothing fails:");
     sample.case.system = &STALE_CACHE;
-    says(&sample, "redis-stale-cache is checked for being linearizable as long as nothing fails, though");
+    says(&sample, "redis-stale-cache is checked for being linearizable as long as nothing fails:");
+    says(&sample, "Its design leaves out a rule that is needed for that.");
     sample.case.plan.nemesis = "crash".into();
     says(&sample, "redis-stale-cache does not promise to be linearizable under crash (only as long as nothing fails).");
 }

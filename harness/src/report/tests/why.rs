@@ -1,11 +1,15 @@
 //! A cause is named when it was tried: the sentences of a report against the records of the runs that were made.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
+
+use netsplit_checker::{History, Kind};
 
 use super::{Sample, invalid};
 use crate::judge::Overall;
 use crate::judge::experiment::{Change, Experiment};
 use crate::pipeline::Trial;
+use crate::plan::Plan;
 use crate::report::Report;
 use crate::shrink::tests::found;
 use crate::shrink::{Options, shrink};
@@ -15,7 +19,7 @@ fn said(sample: &Sample, name: &str) -> Option<String> {
 }
 
 fn tried(step: u32, change: Change, shows: bool) -> Experiment {
-    Experiment { step, change, shows, overall: if shows { Overall::Invalid } else { Overall::Valid } }
+    Experiment { step: Some(step), change, shows, overall: if shows { Overall::Invalid } else { Overall::Valid } }
 }
 
 #[test]
@@ -36,6 +40,44 @@ fn no_fault_is_called_a_cause_unless_the_run_was_made_without_it() {
     for text in sample.everywhere() {
         assert!(text.contains("What it takes") && text.contains("without: crash n1"), "{text}");
     }
+}
+
+#[test]
+fn a_run_that_goes_wrong_in_another_way_is_not_said_to_go_well() {
+    let mut sample = invalid("http://a");
+    for (overall, instead) in [(Overall::Liveness, "nodes do not come back"), (Overall::Invalid, "another promise")] {
+        sample.results.experiments = vec![Experiment { overall, ..tried(1, Change::Without, false) }];
+        let why = said(&sample, "why").expect("something went wrong");
+        assert!(why.contains(instead) && !why.contains("no read is stale"), "{why}");
+    }
+}
+
+#[test]
+fn slow_disks_are_called_a_cause_when_the_run_was_made_with_usual_ones() {
+    let (trial, signature) = found("mailbox-resend", "mail", "uneven-disks");
+    let why = |Trial { case, recording, results }: &Trial| {
+        let lines = Report { case, recording, results, replay: "", frequency: None }.summary();
+        lines.into_iter().find(|(name, _)| *name == "why").expect("it is invalid").1
+    };
+    assert!(why(&trial).ends_with("usual disks were not tried."), "{}", why(&trial));
+    let options = Options { jobs: 2, budget: Duration::from_hours(1), stop: &|| false, progress: &|_, _| () };
+    let small = shrink(trial, &signature, &options).expect("it needs nothing").trial;
+    assert!(why(&small).ends_with("With usual disks, no promise is broken."), "{}", why(&small));
+    let usual = Plan { syncs_ms: BTreeMap::new(), ..small.case.plan.clone() };
+    let usual = Trial::of(small.case.with(usual).expect("it can be run")).expect("it needs nothing");
+    assert_eq!(usual.signatures(), []);
+}
+
+#[test]
+fn a_cure_that_holds_by_not_answering_says_so() {
+    let (trial, signature) = found("quorum-sloppy", "retarget", "partition");
+    let options = Options { jobs: 2, budget: Duration::from_hours(1), stop: &|| false, progress: &|_, _| () };
+    let Trial { case, recording, results } = shrink(trial, &signature, &options).expect("it needs nothing").trial;
+    let text = Report { case: &case, recording: &recording, results: &results, replay: "", frequency: None }.markdown();
+    let cured = Trial::of(case.on_variant("quorum").expect("it is known")).expect("it needs nothing");
+    let acknowledged = |history: &History| history.events.iter().filter(|event| event.kind == Kind::Ok).count();
+    assert!(acknowledged(&cured.recording.history) < acknowledged(&recording.history), "a minority is refused");
+    assert!(text.contains(" is not acknowledged there ("), "{text}");
 }
 
 /// Ordinary runs of systems that leave a rule out: each is made here once more without the cause that is named.

@@ -47,10 +47,21 @@ fn a_run_without_faults_shows_when_a_server_reacts() {
 }
 
 #[test]
-fn a_run_whose_requests_were_redirected_shrinks_to_its_witness() {
-    let project = Project::store("plain", "", "").with_fault("at = '2s'\nfor = '200ms'\ncrash = 'n1'");
-    project.run(1);
-    let said = ended_with(1, &mut project.netsplit("shrink runs/latest --jobs 1 --format json")).stdout;
-    let shrunk: serde_json::Value = serde_json::from_str(said.lines().last().expect("it ends with one")).expect("JSON");
-    assert!(shrunk["after"]["faults"] == 1 && shrunk["after"]["operations"].as_u64() <= Some(2), "{shrunk}");
+fn slow_disks_keep_no_server_from_coming_up() {
+    let syncs = "import os\nfor _ in range(20):\n    os.fsync(os.open('store', os.O_CREAT | os.O_WRONLY))\n";
+    let project = Project::store("plain", "", "").with("store.py", &format!("{syncs}{}", include_str!("store.py")));
+    let disks = "[disks]\nn1 = '200ms'\n[[fault]]\nat = '2s'\nfor = '100ms'\npause = 'n1'";
+    project.with("faults.toml", disks).run(0).says("a sync takes 200 ms on n1");
+}
+
+#[test]
+fn a_seed_whose_programs_do_not_come_up_ends_the_others_only_if_it_is_the_first() {
+    let fails = "import sys\nif sys.argv[3] == '1':\n    sys.exit('unlucky')\n";
+    let project = Project::store("{seed}", "", "").with("store.py", &format!("{fails}{}", include_str!("store.py")));
+    let run = |seeds: &str| {
+        let size = "--nemesis none --time-limit 1s --clients 2 --rate 40 --jobs 1";
+        ended_with(70, &mut project.netsplit(&format!("run --cluster netsplit.toml {size} --seed {seeds}"))).said()
+    };
+    assert!(run("0..3").contains("3 runs: 2 valid, 1 not run"));
+    assert!(run("1..20").contains(" missing"), "those that were under way may end");
 }

@@ -26,7 +26,7 @@ fn a_crash_that_takes_every_write_is_still_a_loss() {
     needs("/usr/bin/redis-server", "redis-server");
     let file = "nodes = 1\nport = 6379\ncommand = 'redis-server --protected-mode no'
         [set]\nadd.redis = 'SADD s {value}'\nread.redis = 'SMEMBERS s'";
-    Project::new(file).with_fault("at = '5s'\nfor = '1s'\ncrash = ['n1']").run(1).says("lost");
+    Project::new(file).with_fault("at = '5s'\nfor = '1s'\ncrash = ['n1']").run(1).says("lost").says("\nhappened  ");
 }
 
 #[test]
@@ -50,4 +50,17 @@ fn a_replica_that_its_master_turns_away_is_not_judged() {
         node.n2.command = 'redis-server --protected-mode no --replicaof {n1} 6379 --masterauth wrong'
         [registers]\nwrite.redis = 'SET {key} {value}'\nread.redis = 'GET {key}'";
     Project::new(file).run(2).says("ever showed at n2").says("Unable to AUTH");
+}
+
+#[test]
+fn a_server_that_needs_long_to_agree_has_long_to_come_back_and_the_verdict_says_how_long() {
+    let late = |seconds: u32| {
+        let waits =
+            format!("import os, time\ntime.sleep({seconds} * os.path.exists('started'))\nopen('started', 'w')\n");
+        let project = Project::store("plain", "quiet = '10s'", "");
+        let project = project.with("store.py", &format!("{waits}{}", include_str!("store.py")));
+        project.with_fault("at = '3500ms'\nfor = '500ms'\ncrash = 'n2'")
+    };
+    late(30).run(0);
+    late(50).run(3).says("nodes had 40 s after the last heal to answer");
 }
