@@ -65,7 +65,7 @@ pub(super) struct Node {
     pub(super) program: Program,
     /// What runs to its end before the first start.
     prepare: Option<Program>,
-    is_preparing: bool,
+    pub(super) is_preparing: bool,
     files: BTreeMap<String, String>,
     /// Its folder is as it was made: the files are missing.
     pub(super) is_new: bool,

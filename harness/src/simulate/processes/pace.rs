@@ -13,8 +13,8 @@ const INTERVAL: Duration = Duration::from_secs(5);
 /// Somebody wants to know when real time has taken so many times the simulated one, so many intervals in a row.
 const TOO_SLOW: [(u32, usize); 2] = [(4, 6), (50, 1)];
 
-/// A loop without waiting makes more calls in an interval, on a busy machine too; a program that starts there makes fewer, and is not
-/// spoken of after a single one.
+/// A loop without waiting makes more calls in an interval, on a busy machine too; a program that starts there makes fewer. One that
+/// starts, or prepares a node, is not spoken of after a single interval.
 const MANY_CALLS: u64 = 20_000;
 
 /// So many kinds of calls are named.
@@ -65,8 +65,11 @@ impl State {
         let Some((took, moved)) = too_slow(&self.pace.intervals) else { return };
         let total = |calls: &[(&str, u64)]| calls.iter().map(|(_, count)| count).sum::<u64>();
         let busiest = self.nodes.iter().zip(&calls).max_by_key(|(_, calls)| total(calls));
-        let is_no_start = |calls: &[(&str, u64)]| total(calls) >= if took > interval { 1 } else { MANY_CALLS };
-        let Some((node, calls)) = busiest.filter(|(_, calls)| is_no_start(calls)) else { return };
+        let Some((node, calls)) = busiest.filter(|(_, calls)| !calls.is_empty()) else { return };
+        let may_be_starting = node.is_preparing || total(calls) < MANY_CALLS;
+        if may_be_starting && took == interval {
+            return;
+        }
         self.pace.has_said = true;
         let all = total(calls);
         let shares = calls.iter().take(MOST_NAMED).map(|&(name, count)| format!("{name} {} %", 100 * count / all));
