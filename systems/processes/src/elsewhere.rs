@@ -37,6 +37,11 @@ impl Engine {
     pub fn between_runs<T>(work: impl FnOnce() -> T) -> T {
         work()
     }
+
+    /// Does `work`.
+    pub fn in_a_row<T>(work: impl FnOnce() -> T) -> T {
+        work()
+    }
 }
 
 never! {

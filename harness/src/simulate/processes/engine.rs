@@ -156,7 +156,7 @@ impl Programs {
     pub(crate) fn go_on(&self, time: Duration) -> Result<(), String> {
         let mut state = self.0.borrow_mut();
         if state.error.is_none()
-            && let Err(error) = state.go_on(time)
+            && let Err(error) = Engine::in_a_row(|| state.go_on(time))
         {
             // What the programs said last may tell why.
             state.nodes.iter_mut().for_each(|node| node.log.follow(&node.name));

@@ -27,6 +27,7 @@ mod calls;
 mod children;
 mod clock;
 mod connections;
+mod counter;
 mod counts;
 mod delivery;
 mod descriptors;
@@ -103,7 +104,7 @@ use crate::engine::placement::Placement;
 use crate::engine::routes::Handler;
 use crate::engine::siginfo::Siginfo;
 #[cfg(test)]
-pub(crate) use crate::engine::sys::{WithoutCounter, stop};
+pub(crate) use crate::engine::sys::stop;
 use crate::engine::tasks::{Process, ProcessId, Thread, ThreadId};
 use crate::engine::watchdog::Watchdog;
 use crate::error::Error;

@@ -8,9 +8,9 @@ use std::time::Duration;
 use nix::errno::Errno;
 
 use crate::engine::Engine;
+use crate::engine::counter::WithoutCounter;
 use crate::engine::poll::are_ready;
 use crate::engine::starts::none_starts;
-use crate::engine::sys::WithoutCounter;
 use crate::engine::tasks::{Next, ProcessId, Thread, ThreadId, Wait};
 use crate::error::Error;
 use crate::event::Event;
@@ -20,14 +20,14 @@ impl Engine {
     /// Runs every program until all threads wait, and says what they did in order.
     pub fn run(&mut self) -> Result<Vec<Event>, Error> {
         let _none_starts = none_starts();
-        let mut without_counter = None;
+        let without_counter = WithoutCounter::new();
         loop {
             if !self.signalled.is_empty() {
                 self.deliver_signals();
             }
             if let Some(thread) = self.next_thread()? {
                 self.last_turn = thread;
-                without_counter.get_or_insert_with(WithoutCounter::new);
+                without_counter.forbid();
                 let turned = self.turn(thread);
                 self.check_watchdog()?;
                 turned?;

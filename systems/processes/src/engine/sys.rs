@@ -4,6 +4,7 @@
     reason = "tracing needs what happens between fork and exec, and stops by real-time signals, which nix can't tell"
 )]
 
+use std::cell::Cell;
 use std::ffi::CString;
 use std::fs::File;
 use std::io;
@@ -320,52 +321,50 @@ impl Drop for SharedWords {
     }
 }
 
-/// While this lives, its thread can't read the time stamp counter, as programs can't. The processor else changes that with each switch
-/// between them, which takes as long as all the rest of a stop.
-#[derive(Debug)]
-pub(crate) struct WithoutCounter(());
-
-impl WithoutCounter {
-    pub(crate) fn new() -> WithoutCounter {
-        FAULTS_BEFORE.get_or_init(|| {
-            let mut before = std::mem::MaybeUninit::uninit();
-            // SAFETY: all-zero is an action with an empty mask, the handler keeps to what signal handlers may do, and the kernel fills
-            // `before` where the call succeeds: these arguments are right.
-            unsafe {
-                let mut action: libc::sigaction = std::mem::zeroed();
-                action.sa_sigaction = faulted as *const () as usize;
-                action.sa_flags = libc::SA_SIGINFO | libc::SA_ONSTACK;
-                assert_eq!(libc::sigaction(libc::SIGSEGV, &raw const action, before.as_mut_ptr()), 0);
-                before.assume_init()
-            }
-        });
-        allow_counter(false);
-        WithoutCounter(())
-    }
+/// Keeps this thread from reading the time stamp counter, until it is allowed again or does so all the same.
+pub(super) fn forbid_counter() {
+    FAULTS_BEFORE.get_or_init(|| {
+        let mut before = std::mem::MaybeUninit::uninit();
+        // SAFETY: all-zero is an action with an empty mask, the handler keeps to what signal handlers may do, and the kernel fills
+        // `before` where the call succeeds: these arguments are right.
+        unsafe {
+            let mut action: libc::sigaction = std::mem::zeroed();
+            action.sa_sigaction = faulted as *const () as usize;
+            action.sa_flags = libc::SA_SIGINFO | libc::SA_ONSTACK;
+            assert_eq!(libc::sigaction(libc::SIGSEGV, &raw const action, before.as_mut_ptr()), 0);
+            before.assume_init()
+        }
+    });
+    allow_counter(false);
 }
 
-impl Drop for WithoutCounter {
-    fn drop(&mut self) {
-        allow_counter(true);
-    }
+thread_local! {
+    /// Without a destructor, so that a signal handler may set it.
+    pub(super) static IS_COUNTER_ALLOWED: Cell<bool> = const { Cell::new(true) };
 }
 
-fn allow_counter(allowed: bool) {
+pub(super) fn allow_counter(allowed: bool) {
     let how = if allowed { libc::PR_TSC_ENABLE } else { libc::PR_TSC_SIGSEGV };
     // SAFETY: the call takes numbers only. Where it fails, all is as it was, and slower.
     unsafe { libc::prctl(libc::PR_SET_TSC, how) };
+    IS_COUNTER_ALLOWED.set(allowed);
 }
 
-/// What happened at a fault before the first [`WithoutCounter`].
+/// A thread that is started meanwhile has the setting of its parent, and does not know.
+pub(super) fn kernel_allows_counter() -> bool {
+    let mut counter: libc::c_int = 0;
+    // SAFETY: the kernel writes one number, which lives here.
+    unsafe { libc::prctl(libc::PR_GET_TSC, &raw mut counter) };
+    counter != libc::PR_TSC_SIGSEGV
+}
+
+/// What happened at a fault before the counter was first forbidden.
 static FAULTS_BEFORE: OnceLock<libc::sigaction> = OnceLock::new();
 
 /// A clock was read where the counter is forbidden: by an allocator, a panic or a logger of whoever embeds the engine. From here on the
 /// thread may read it. Any other fault comes again, and goes where it went before.
 extern "C" fn faulted(signal: libc::c_int, information: *mut libc::siginfo_t, context: *mut libc::c_void) {
-    let mut counter: libc::c_int = 0;
-    // SAFETY: the kernel writes one number, which lives here.
-    unsafe { libc::prctl(libc::PR_GET_TSC, &raw mut counter) };
-    if counter == libc::PR_TSC_SIGSEGV {
+    if !kernel_allows_counter() {
         return allow_counter(true);
     }
     let Some(before) = FAULTS_BEFORE.get() else { return };

@@ -118,6 +118,10 @@ impl Network {
 
     /// Runs the cluster until something happens that the caller should know, at `until` at the latest: then there is `None`.
     pub fn next(&mut self, until: Duration) -> Result<Option<Happening>, Error> {
+        Engine::in_a_row(|| self.run_until(until))
+    }
+
+    fn run_until(&mut self, until: Duration) -> Result<Option<Happening>, Error> {
         loop {
             self.carrier.settle(&self.engine);
             for event in self.engine.run()? {

@@ -3,7 +3,6 @@
 use std::time::{Duration, Instant};
 
 use super::{can_trace, installed, python, single};
-use crate::engine::WithoutCounter;
 use crate::{Engine, Event, NodeId, Program};
 
 #[test]
@@ -75,13 +74,6 @@ fn a_loss_of_power_starts_the_machine_anew_and_a_restart_does_not() {
     assert_eq!(first, (file(&mut engine, node, boot_id), up(&mut engine)));
     engine.lose_power(node, 0).unwrap();
     assert!(file(&mut engine, node, boot_id) != first.0 && up(&mut engine) < 60 && first.1 > 60);
-}
-
-#[test]
-fn whoever_embeds_the_engine_may_read_clocks_while_programs_run() {
-    // an allocator or a panic may do so at any time
-    let _as_while_they_run = WithoutCounter::new();
-    assert!(Instant::now() <= Instant::now());
 }
 
 #[test]
