@@ -140,14 +140,24 @@ pub(super) fn thinner(search: &mut Search<'_>) -> Result<(), NoRedis> {
     Ok(())
 }
 
-/// Each suspect alone, then the two nearest faults, the four nearest, and so on.
-pub(super) fn faults(search: &mut Search<'_>) -> Result<(), NoRedis> {
+/// Each suspect alone, with all operations.
+pub(super) fn one_fault(search: &mut Search<'_>) -> Result<(), NoRedis> {
+    if search.plan().schedule.len() < 2 {
+        return Ok(());
+    }
+    let around = Around::of(search);
+    let (alone, all) = (around.plan(search, 0), around.plan(search, usize::MAX));
+    let candidates = suspects(search, &alone).into_iter().map(|step| with(&all, &[step])).collect();
+    advance(search, candidates).map(drop)
+}
+
+/// The two nearest faults, the four nearest, and so on.
+pub(super) fn nearest_faults(search: &mut Search<'_>) -> Result<(), NoRedis> {
     let around = Around::of(search);
     let (alone, all) = (around.plan(search, 0), around.plan(search, usize::MAX));
     let near: Vec<&Step> = nearest(search, &alone);
     let counts = (1..8).map(|doublings| 1 << doublings).filter(|count| *count < near.len());
-    let singles = suspects(search, &alone).into_iter().map(|step| with(&all, &[step]));
-    let candidates = singles.chain(counts.map(|count| with(&all, &near[..count]))).collect();
+    let candidates = counts.map(|count| with(&all, &near[..count])).collect();
     advance(search, candidates).map(drop)
 }
 
