@@ -187,10 +187,16 @@ fn answered(story: &Story<'_>, evidence: &Evidence) -> Option<String> {
     if let Some(newer) = replaced_by(story, evidence, culprit) {
         return Some(format!("the {f} #{index}{of}{node} answered {}, though {newer}", words::clipped(&answer)));
     }
-    let only = if possible[0].starts_with("at most") { "" } else { "only " };
-    let possible = possible.join(" or ");
-    let answer = words::clipped(&answer);
-    Some(format!("the {f} #{index}{of}{node} answered {answer}, but the other operations below allow {only}{possible}"))
+    Some(format!("the {f} #{index}{of}{node} answered {}, but {}", words::clipped(&answer), instead(&possible)))
+}
+
+/// What the other operations leave: values, a bound, or a clause about who held a lock.
+fn instead(possible: &[String]) -> String {
+    match possible.join(" or ") {
+        bound if bound.starts_with("at most") => format!("the other operations below allow {bound}"),
+        clause if clause.contains("the lock") => format!("by the other operations below {clause} then"),
+        values => format!("the other operations below allow only {values}"),
+    }
 }
 
 /// The write of the only answer that is possible, if it was finished before the question.
@@ -270,4 +276,15 @@ fn stuck(stuck: &Stuck) -> String {
         "Node {} is stuck: it did not answer the final reads after the heal; {last}; the last try ended with: {reason}.",
         stuck.node
     )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn what_is_possible_is_said_in_a_sentence_whether_it_is_a_value_or_a_clause() {
+        assert_eq!(instead(&["1".into(), "2".into()]), "the other operations below allow only 1 or 2");
+        assert_eq!(instead(&["the lock was held".into()]), "by the other operations below the lock was held then");
+    }
 }
