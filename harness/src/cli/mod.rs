@@ -230,16 +230,16 @@ const MOST_STEPS: usize = 20;
 /// A contradiction, for a person at a terminal.
 fn tell_evidence(evidence: &Evidence) {
     let about = if evidence.key.is_empty() { String::new() } else { format!(" on {}", evidence.key) };
-    say_finding(&format!("  {}{about}: {}", evidence.anomaly, evidence.summary));
+    output::say_indented(&format!("  {}{about}: {}", evidence.anomaly, evidence.summary));
     for step in evidence.steps.iter().take(MOST_STEPS) {
-        say_finding(&format!("    - {step}"));
+        output::say_indented(&format!("    - {step}"));
     }
     if evidence.steps.len() > MOST_STEPS {
-        say_finding(&format!("    - and {} more, which the report has", evidence.steps.len() - MOST_STEPS));
+        output::say_indented(&format!("    - and {} more, which the report has", evidence.steps.len() - MOST_STEPS));
     }
     // the sentence says it already where there are few
     if evidence.legal.iter().any(|legal| !evidence.summary.contains(legal.as_str())) {
-        say_finding(&format!("    legal there: {}", evidence.legal.join(", ")));
+        output::say_indented(&format!("    legal there: {}", evidence.legal.join(", ")));
     }
 }
 

@@ -95,8 +95,26 @@ pub(super) fn say_verdict(line: &str, overall: Overall) {
     if is_json() || output().quiet && overall == Overall::Valid {
         return;
     }
-    let text = if is_verbose() { escaped(line) } else { readable(line) };
+    let text = fitted(&if is_verbose() { escaped(line) } else { readable(line) }, columns(), VERDICT_INDENT);
     print(&text.replacen(overall.word(), &coloured(&colour(overall), overall.word()), 1));
+}
+
+/// A line of a finding, which goes on further to the right where a terminal is too narrow for it.
+pub(super) fn say_indented(line: &str) {
+    if !is_json() {
+        print(&fitted(&if is_verbose() { escaped(line) } else { readable(line) }, columns(), EVIDENCE_INDENT));
+    }
+}
+
+const VERDICT_INDENT: &str = "            ";
+const EVIDENCE_INDENT: &str = "      ";
+
+/// The text broken between words to the columns of a terminal. Scripts get whole lines, so that they can search them.
+fn fitted(text: &str, columns: Option<usize>, indent: &str) -> String {
+    let Some(columns) = columns else { return text.to_owned() };
+    let options = Options::new(columns).subsequent_indent(indent).word_splitter(WordSplitter::NoHyphenation);
+    let options = options.break_words(false);
+    text.lines().flat_map(|line| wrap(line, &options)).collect::<Vec<_>>().join("\n")
 }
 
 /// A line that begins with its name, and goes on below the text after it: `why       Crash n1, …`.
@@ -155,5 +173,17 @@ pub(super) fn tell(kind: &str, body: &impl Serialize) {
     }
     if is_json() {
         print(&serde_json::to_string(&Document { kind, body }).expect("what is printed has names as keys"));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn lines_fit_a_terminal_and_stay_whole_for_scripts() {
+        let text = "seed 0  valid  20 operations, 3 faults\n    stale-read of k1";
+        assert_eq!(fitted(text, Some(30), "    "), "seed 0  valid  20 operations,\n    3 faults\n    stale-read of k1");
+        assert_eq!(fitted(text, None, "    "), text);
     }
 }
