@@ -86,8 +86,13 @@ pub(super) fn say(line: &str) {
 /// A line for a person, even one who wants to hear of findings only. What it quotes may be untrusted.
 pub(super) fn say_finding(line: &str) {
     if !is_json() {
-        print(&if is_verbose() { escaped(line) } else { readable(line) });
+        print(&shown(line));
     }
+}
+
+/// What may be untrusted, as a person gets to see it.
+fn shown(line: &str) -> String {
+    if is_verbose() { escaped(line) } else { readable(line) }
 }
 
 /// A line of a run for a person: its verdict stands out where colours are wanted.
@@ -95,14 +100,14 @@ pub(super) fn say_verdict(line: &str, overall: Overall) {
     if is_json() || output().quiet && overall == Overall::Valid {
         return;
     }
-    let text = fitted(&if is_verbose() { escaped(line) } else { readable(line) }, columns(), VERDICT_INDENT);
+    let text = fitted(&shown(line), columns(), VERDICT_INDENT);
     print(&text.replacen(overall.word(), &coloured(&colour(overall), overall.word()), 1));
 }
 
 /// A line of a finding, which goes on further to the right where a terminal is too narrow for it.
 pub(super) fn say_indented(line: &str) {
     if !is_json() {
-        print(&fitted(&if is_verbose() { escaped(line) } else { readable(line) }, columns(), EVIDENCE_INDENT));
+        print(&fitted(&shown(line), columns(), EVIDENCE_INDENT));
     }
 }
 
