@@ -25,7 +25,7 @@ use crate::untrusted::{self, shown};
 const MARK: &str = "netsplit capsule";
 
 /// The version of what the engine shows to real programs. One that shows more of Linux than another may give other runs of the same plan.
-const ENGINE: u32 = 3;
+const ENGINE: u32 = 4;
 
 /// The largest capsule that is read, in bytes.
 const LARGEST_CAPSULE_BYTES: u64 = 64 << 20;

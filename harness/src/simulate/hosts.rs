@@ -3,6 +3,7 @@
 use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use netsplit_nemesis::inject::{Machine, Machines, Threads};
 use netsplit_systems::dice::dice;
@@ -192,6 +193,18 @@ impl Machines for Hosts {
     fn reconnected(&mut self, a: &str, b: &str) {
         if let Some(programs) = &self.programs {
             programs.lose_connections(a, b);
+        }
+    }
+
+    fn narrowed(&mut self, from: &str, to: &str) {
+        if let Some(programs) = &self.programs {
+            programs.narrow(from, to);
+        }
+    }
+
+    fn widened(&mut self, from: &str, to: &str, delay: Duration) {
+        if let Some(programs) = &self.programs {
+            programs.widen(from, to, delay);
         }
     }
 

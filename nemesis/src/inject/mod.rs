@@ -221,7 +221,13 @@ impl<M: Machines> Injector<M> {
                 let (passage, delay) = self.state.passage(from, to);
                 self.machines.link_conditions().set_passage(from, to, passage, delay);
                 if touched.fault.hits_messages() {
-                    self.machines.link_conditions().set(from, to, self.state.conditions(from, to));
+                    let conditions = self.state.conditions(from, to);
+                    self.machines.link_conditions().set(from, to, conditions);
+                    match (&touched.fault, conditions.bytes_per_s) {
+                        (Fault::Throttle { .. }, Some(_)) => self.machines.narrowed(from, to),
+                        (Fault::Throttle { .. }, None) => self.machines.widened(from, to, delay),
+                        _ => {}
+                    }
                 }
             }
         }

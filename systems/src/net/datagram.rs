@@ -12,7 +12,7 @@ use turmoil::net::UdpSocket;
 
 use super::conditions::Fate;
 use super::message_log::{Connection, MessageEvent, now};
-use super::{Net, World};
+use super::{Net, Segment, World};
 
 /// The longest message that is received whole.
 const LONGEST_BYTES: usize = 32 << 20;
@@ -81,29 +81,33 @@ impl Datagrams {
             Fate::Echoed(delay) => (MessageEvent::Send, vec![Duration::ZERO, delay]),
         };
         net.note(&net.me, host, connection, what, &said);
-        let queue = self.queue(host, bytes.len());
+        let leaves_at = self.queue(host, bytes.len());
         let packet: Rc<[u8]> = [&number.to_le_bytes()[..], &[u8::from(is_answer)], bytes].concat().into();
         for late in late {
-            self.clone().depart((host.clone(), to.1), packet.clone(), latency + queue + late);
+            self.clone().depart((host.clone(), to.1), packet.clone(), leaves_at, latency + late);
         }
     }
 
-    /// How long a narrow link makes a message wait for those before it.
-    fn queue(&self, to: &str, size_bytes: usize) -> Duration {
-        let World::Simulated { links, .. } = &self.0.net.world else { return Duration::ZERO };
-        let leaves_at = links.queue(&self.0.net.me, to, size_bytes, now());
-        leaves_at.map_or(Duration::ZERO, |leaves_at| leaves_at.saturating_sub(now()))
+    /// Until when a narrow link makes a message wait for those before it.
+    fn queue(&self, to: &str, size_bytes: usize) -> Option<Duration> {
+        let World::Simulated { links, .. } = &self.0.net.world else { return None };
+        links.queue(&self.0.net.me, to, size_bytes, now())
     }
 
-    fn depart(self, to: (Arc<str>, u16), packet: Rc<[u8]>, after: Duration) {
+    /// Sends it so long after it has left the queue, which it does at once when the link is wide again.
+    fn depart(self, to: (Arc<str>, u16), packet: Rc<[u8]>, leaves_at: Option<Duration>, after: Duration) {
+        let (net, host) = (self.0.net.clone(), to.0.clone());
         let leave = move || {
             // Nobody is notified of a message that does not arrive.
             let _ = self.0.udp.try_send_to(&packet, (&*to.0, to.1));
         };
-        if after.is_zero() {
+        if after.is_zero() && leaves_at.is_none() {
             return leave();
         }
         spawn_local(async move {
+            while let Some(Segment::Queues(_, look)) = leaves_at.map(|leaves_at| net.still_queues(&host, leaves_at)) {
+                look.await;
+            }
             sleep(after).await;
             leave();
         });

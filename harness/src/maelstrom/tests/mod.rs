@@ -9,15 +9,17 @@ use std::process::Command;
 use std::sync::LazyLock;
 use std::time::Duration;
 
+use netsplit_nemesis::{Fault, Step};
 use netsplit_processes::Engine;
+use netsplit_systems::net::message_log::{MessageEvent, MessageLog};
 use tempfile::TempDir;
 
 use super::Maelstrom;
 use super::options::Kind;
 use crate::judge::Overall;
 use crate::pipeline::Trial;
-use crate::plan::Config;
 use crate::plan::case::Case;
+use crate::plan::{Config, Plan};
 use crate::registry::Registry;
 use crate::simulate::processes::tests::{PYTHON, can_run};
 
@@ -71,6 +73,23 @@ fn check(workload: &str, checker: &str) {
         let is_found = |seed| wrong(seed).iter().any(|found| found.checker == checker);
         assert!((0..3).any(is_found), "three runs of the wrong node show nothing: {program:?}");
     }
+}
+
+#[test]
+fn what_queues_on_a_narrow_link_arrives_when_that_is_healed() {
+    if !can_run(PYTHON) {
+        return;
+    }
+    let case = of_node("echo", false, 0).case;
+    let fault = Fault::Throttle { hosts: vec![case.nodes[0].clone().into()], bytes_per_s: 10 };
+    let schedule = vec![Step { id: 0, at_ms: case.start_ms + 1000, lasts_ms: 2000, mid_sync: false, fault }];
+    let trial = Trial::of(case.with(Plan { schedule, ..case.plan.clone() }).unwrap()).unwrap();
+    let to_node = |what: MessageEvent| {
+        let MessageLog { messages, hosts, .. } = &trial.recording.record;
+        messages.iter().filter(|one| one.what == what && *hosts[usize::from(one.to)] == case.nodes[0]).count()
+    };
+    assert!(trial.results.stats.overall.info > 0, "nothing has queued");
+    assert_eq!(to_node(MessageEvent::Deliver), to_node(MessageEvent::Send));
 }
 
 #[test]

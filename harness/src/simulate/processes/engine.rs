@@ -39,7 +39,7 @@ pub(super) struct State {
     /// The connections of the simulation's own clients, by the program's end.
     pub(super) connections: BTreeMap<End, Connection>,
     /// What programs send to one another.
-    carrier: Carrier,
+    pub(super) carrier: Carrier,
     pub(super) links: SimulatedLinks,
     /// How the programs speak by their standard input and output, if they do.
     pub(super) protocol: Option<Rc<dyn Protocol>>,

@@ -1,6 +1,6 @@
 //! The links between the nodes' programs: those of the simulation, with its faults and its record.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,6 +9,7 @@ use netsplit_processes::{Links, Packet, PacketKind, Way};
 use netsplit_systems::net::Net;
 use netsplit_systems::net::packets::{self, Passage};
 
+use super::engine::{Programs, State};
 use crate::plan::{CLIENTS, Plan};
 
 /// How long a packet takes within a node.
@@ -23,6 +24,8 @@ pub(super) struct SimulatedLinks {
     latencies: BTreeMap<(String, String), Duration>,
     /// That of links which the plan does not name.
     latency: Duration,
+    /// The senders and receivers between which bytes queue.
+    narrow: BTreeSet<(Arc<str>, Arc<str>)>,
     /// When the present step of the simulation ends: what happens in it is noted then, since its hosts have noted theirs.
     pub(super) step_ends: Duration,
 }
@@ -40,6 +43,7 @@ impl SimulatedLinks {
             hosts: BTreeMap::new(),
             latencies: latencies.collect(),
             latency: Duration::from_millis(plan.tick_ms),
+            narrow: BTreeSet::new(),
             step_ends: Duration::ZERO,
         }
     }
@@ -52,6 +56,10 @@ impl SimulatedLinks {
     /// From now on packets go where this host's do.
     pub(super) fn join(&mut self, net: &Net) {
         self.net.get_or_insert_with(|| net.clone());
+    }
+
+    fn latency(&self, from: &str, to: &str) -> Duration {
+        self.latencies.get(&(from.to_owned(), to.to_owned())).copied().unwrap_or(self.latency)
     }
 
     /// The packet as the simulation knows it, if both of its hosts are there and it crosses a link.
@@ -69,14 +77,32 @@ impl SimulatedLinks {
     }
 }
 
+impl Programs {
+    /// Bytes queue on this link from now on.
+    pub(crate) fn narrow(&self, from: &str, to: &str) {
+        self.0.borrow_mut().links.narrow.insert((from.into(), to.into()));
+    }
+
+    /// What queues on a narrow link leaves now, and takes `delay` longer than usual.
+    pub(crate) fn widen(&self, from: &str, to: &str, delay: Duration) {
+        let State { engine, nodes, carrier, links, .. } = &mut *self.0.borrow_mut();
+        links.narrow.remove(&(from.into(), to.into()));
+        let by = engine.now() + links.latency(from, to) + delay;
+        for sender in nodes.iter().filter(|node| node.name == from) {
+            for receiver in nodes.iter().filter(|node| node.name == to) {
+                carrier.hasten(sender.address, receiver.address, by);
+            }
+        }
+    }
+}
+
 impl Links for SimulatedLinks {
     fn send(&mut self, _now: Duration, packet: &Packet<'_>) -> Vec<Duration> {
         let Some((net, known)) = self.known(packet) else { return vec![LOOPBACK] };
         if **known.from != *CLIENTS && **known.to != *CLIENTS && !known.is_repeated {
             net.expose_to_faults(&known);
         }
-        let latency = self.latencies.get(&(known.from.to_string(), known.to.to_string()));
-        net.send_packet(self.step_ends, &known, latency.copied().unwrap_or(self.latency))
+        net.send_packet(self.step_ends, &known, self.latency(known.from, known.to))
     }
 
     fn queued(&mut self, _now: Duration, packet: &Packet<'_>) {
@@ -94,6 +120,11 @@ impl Links for SimulatedLinks {
             Passage::Held => Way::Held,
             Passage::Cut => Way::Cut,
         }
+    }
+
+    fn is_narrow(&self, from: Ipv4Addr, to: Ipv4Addr) -> bool {
+        let hosts = self.hosts.get(&from).cloned().zip(self.hosts.get(&to).cloned());
+        hosts.is_some_and(|hosts| self.narrow.contains(&hosts))
     }
 
     fn arrived(&mut self, _now: Duration, packet: &Packet<'_>) {

@@ -47,6 +47,9 @@ pub(super) enum Step {
 /// How often it looks at a way that holds packets.
 const HELD_LOOK: Duration = Duration::from_millis(1);
 
+/// What TCP puts into a frame of Ethernet.
+const SEGMENT_BYTES: usize = 1448;
+
 impl Carrier {
     /// Adds a machine with its address.
     pub fn add_host(&mut self, address: Ipv4Addr, node: NodeId) {
@@ -76,7 +79,7 @@ impl Carrier {
     pub fn route(&mut self, now: Duration, event: Event, links: &mut impl Links) -> Option<Event> {
         match event {
             Event::Dials { end, from, to, .. } => self.open(now, Side::Program(end), from, to, links),
-            Event::Sent { end, bytes } => self.send(now, Side::Program(end), Segment::Bytes(bytes), links),
+            Event::Sent { end, bytes } => self.send_bytes(now, Side::Program(end), bytes, links),
             Event::Finished { end } => self.send(now, Side::Program(end), Segment::Finish, links),
             Event::Reset { end } => self.send(now, Side::Program(end), Segment::Reset, links),
             Event::Datagram { from, to, bytes, .. } => {
@@ -119,6 +122,25 @@ impl Carrier {
         Ok(std::mem::take(&mut self.seen))
     }
 
+    /// What is under way from one host to another arrives at `by` at the latest: the link on which it queued is wide again.
+    pub fn hasten(&mut self, from: Ipv4Addr, to: Ipv4Addr, by: Duration) {
+        let is_of_link = |own: &SocketAddrV4, other: &SocketAddrV4| (*own.ip(), *other.ip()) == (from, to);
+        let mut steps = Vec::new();
+        for (&side, flow) in self.flows.iter_mut().filter(|(_, flow)| is_of_link(&flow.own, &flow.other)) {
+            let later = flow.under_way.iter_mut().filter_map(|sent| sent.arrives.as_mut().filter(|at| **at > by));
+            for arrives in later {
+                *arrives = by;
+                steps.push(Step::Arrival(side));
+            }
+        }
+        let is_datagram = |step: &Step| matches!(step, Step::Datagram { from, to, .. } if is_of_link(from, to));
+        let later = self.coming.extract_if((by, u64::MAX).., |_, step| is_datagram(step));
+        steps.extend(later.map(|(_, step)| step));
+        for step in steps {
+            self.post(by, step);
+        }
+    }
+
     pub(super) fn post(&mut self, at: Duration, step: Step) {
         self.posted += 1;
         self.coming.insert((at, self.posted), step);
@@ -136,6 +158,15 @@ impl Carrier {
         self.next_look.get_or_insert(now + IDLE_LOOK);
         self.post(now + OPENS_WITHIN, Step::GivesUp(side));
         self.send(now, side, Segment::Open, links);
+    }
+
+    fn send_bytes(&mut self, now: Duration, side: Side, bytes: Vec<u8>, links: &mut impl Links) {
+        if !self.flows.get(&side).is_some_and(|flow| links.is_narrow(*flow.own.ip(), *flow.other.ip())) {
+            return self.send(now, side, Segment::Bytes(bytes), links);
+        }
+        for bytes in bytes.chunks(SEGMENT_BYTES) {
+            self.send(now, side, Segment::Bytes(bytes.to_vec()), links);
+        }
     }
 
     /// Sends a segment to the peer of a side, after all that it sent before.

@@ -52,6 +52,11 @@ pub trait Links {
     /// How packets pass now.
     fn way(&self, now: Duration, from: Ipv4Addr, to: Ipv4Addr) -> Way;
 
+    /// Whether bytes queue on this way. Then they go in segments of the usual size, so that the first do not wait for the last.
+    fn is_narrow(&self, _from: Ipv4Addr, _to: Ipv4Addr) -> bool {
+        false
+    }
+
     /// A segment is sent behind one that was lost: it can't arrive before both are sent again.
     fn queued(&mut self, _now: Duration, _packet: &Packet<'_>) {}
 
