@@ -60,7 +60,9 @@ impl ProgramCluster {
                 "`ready` is asked before there is any key or value: leave out what is in braces".into(),
             ));
         }
-        None
+        let has_braces = |request: &Request| request.has_key() || OfRequest::NAMES.iter().any(|it| request.names(it));
+        let (name, _) = self.monotonic.iter().find(|(_, request)| has_braces(request))?;
+        Some(flaw(name, format!("`{name}` is asked without any key or value: leave out what is in braces")))
     }
 
     fn node_flaw(&self) -> Option<Flaw> {

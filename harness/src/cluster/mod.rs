@@ -21,6 +21,7 @@
 //! | `connections`, `redis`, `sql`, `postgres`, `mysql` | the protocols, and what their errors mean |
 //! | [`lines`] | clients that are programs, and what they read and write |
 //! | `leader` | whom a node takes for the leader |
+//! | `monotonic` | numbers of a node that never go down |
 //! | `load` | the clients, the rate and the keys of a seed |
 //! | `programs` | what each node runs, and with what |
 //! | `node_program` | the program of a node with its texts filled in, and the addresses of nodes |
@@ -44,6 +45,7 @@ mod identity;
 mod leader;
 pub mod lines;
 pub(crate) mod load;
+mod monotonic;
 mod mysql;
 pub(crate) mod node_program;
 mod one_object;
@@ -148,6 +150,9 @@ pub struct ProgramCluster {
     /// The request by which a node says who leads. Without it, faults that aim at the leader hit whoever last acknowledged a write.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub leader: Option<Request>,
+    /// Numbers that never go down while a node's process lives, by their names: the requests that ask for them.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub monotonic: BTreeMap<String, Request>,
     /// The operations a second of seed 0, around which other seeds draw theirs: 70, if left out.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rate: Option<u32>,

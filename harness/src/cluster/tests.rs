@@ -89,6 +89,7 @@ fn a_mistake_is_told_with_its_line_and_what_to_write() {
         ("/kv/{key}\", body", "/kv/{keys}\", body", 7, "there is no `{keys}` here (did you mean `key`?)"),
         ("write", "#", 5, "`write` is missing here"),
         ("/health", "/{key}", 3, "`ready` is asked before there is any key"),
+        ("ready", "monotonic.term.get = '/{key}'\nready", 3, "`term` is asked without any key"),
         ("ready", "promises = \"linear\"\nready", 3, "`linear` is not known here (did you mean `linearizable`?)"),
         ("ready", "tolerates = [\"partitions\"]\nready", 3, "no family of faults (did you mean `partition`?)"),
         ("ready", "files = { \"../x\" = \"\" }\nready", 3, "`../x` leaves it"),

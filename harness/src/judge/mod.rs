@@ -11,6 +11,7 @@ pub mod experiment;
 pub mod hint;
 pub(crate) mod invariants;
 mod mistakes;
+pub(crate) mod monotonic;
 mod setup;
 pub mod signature;
 
@@ -148,6 +149,9 @@ pub fn judge(case: &Case, recording: &Recording) -> Results {
         .map(|reason| reason + &setup::likely_cause(&recording.log));
     if let Some(reason) = unusable.as_ref().filter(|_| deployment.is_described()) {
         verdicts = vec![Judged { checker: SETUP.into(), verdict: Verdict::Valid { vacuous: Some(reason.clone()) } }];
+    }
+    if unusable.is_none() {
+        verdicts.extend(monotonic::judged(&recording.readings));
     }
     if deployment.is_described() && !case.is_beyond() {
         let crashes = crashes::of(case, recording);

@@ -76,6 +76,8 @@ pub struct Recording {
     pub statuses: BTreeMap<String, Vec<(Duration, i32)>>,
     /// How often these programs have set a timer to each round time.
     pub timers: BTreeMap<Duration, u64>,
+    /// What these programs answered when they were asked for numbers that never go down, in the order of time.
+    pub readings: Vec<Reading>,
     /// The panic that ended the run, if one did.
     pub panicked: Option<Panicked>,
     /// Simulated time from start to end.
@@ -106,6 +108,21 @@ pub struct Exit {
     pub host: String,
     /// What it ended with.
     pub reason: String,
+}
+
+/// What came of a request of `[monotonic]`. A node is asked for a number again only after that.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Reading {
+    /// The name of the number.
+    pub name: String,
+    /// The node that was asked.
+    pub node: String,
+    /// Which of the node's processes that was, from 1 on.
+    pub incarnation: u64,
+    /// When the request ended.
+    pub at: Duration,
+    /// The number, or why there is none.
+    pub answer: Result<i128, String>,
 }
 
 /// A panic inside a run, or something else that ended it early.

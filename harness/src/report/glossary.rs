@@ -58,7 +58,7 @@ const OF_RUST_NODES: [&str; 2] = [
     "Time is simulated and code runs in no time: slow processors and races between threads inside one node do not occur.",
 ];
 const OF_PROGRAMS: [&str; 2] = [
-    "Judged is what clients were answered, and how programs ended.",
+    "Judged is what clients were answered, how programs ended, and the numbers that a cluster's file calls monotonic.",
     "Under simulated time code runs in no time, and one thread at a time: races between threads are looked for only under the nemesis interleave, and those of memory ordering not at all.",
 ];
 

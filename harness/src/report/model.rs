@@ -7,6 +7,7 @@ use netsplit_workloads::queue::QUEUES;
 use super::document::{Block, Section};
 use super::story::Story;
 use super::{summary, words};
+use crate::judge::monotonic;
 
 /// The page that has them all.
 pub(super) const MODELS: &str = "https://jepsen.io/consistency";
@@ -14,8 +15,11 @@ pub(super) const MODELS: &str = "https://jepsen.io/consistency";
 /// What keeps one of these models keeps those after it, too.
 const SINGLE_OBJECTS: [Level; 4] = [Level::Linearizable, Level::Sequential, Level::Causal, Level::Fifo];
 
-/// What is judged, and what that means, where the checker of a workload knows no consistency model.
+/// What is judged, and what that means, where the checker of a workload, or that of the finding, knows no consistency model.
 pub(super) fn of_workload(story: &Story<'_>) -> Option<(&'static str, &'static str)> {
+    if story.witness().is_some_and(|(checker, _)| checker == monotonic::CHECKER) {
+        return Some(("monotonic numbers", "none that `[monotonic]` names goes down while a node's process lives"));
+    }
     let workload = story.case.workload;
     if workload.needs.contains(&MUTEXES) {
         return Some(("mutual exclusion", "nobody gets a lock while another client holds it"));

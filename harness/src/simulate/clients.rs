@@ -81,6 +81,7 @@ pub(crate) fn start(sim: &mut Sim<'_>, case: &Case, hosts: &Hosts, history_write
         let started = Instant::now();
         if let Some(programs) = &programs {
             programs.await_all(&case, &net);
+            programs.watch_numbers(&case, &net);
         }
         if let Some(leaders) = leaders.clone().filter(|_| case.system.leads) {
             tokio::task::spawn_local(leaders.watch(case.clone(), net.clone()));

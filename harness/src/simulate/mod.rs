@@ -102,6 +102,7 @@ fn run_here(case: &Case, logged: &log::Log) -> Result<Recording, NoRun> {
     let files_read = programs.as_ref().map(processes::Programs::files_read).unwrap_or_default();
     let statuses = programs.as_ref().map(processes::Programs::statuses).unwrap_or_default();
     let timers = programs.as_ref().map(processes::Programs::timers).unwrap_or_default();
+    let readings = programs.as_ref().map(processes::Programs::take_readings).unwrap_or_default();
     let ended = match (programs.map(|programs| programs.take_error()), ended) {
         (Some(Some(error)), _) => Err(error.into_finding()?),
         (Some(None), Err(panicked)) if panicked.end == EarlyEnd::Panic => {
@@ -126,6 +127,7 @@ fn run_here(case: &Case, logged: &log::Log) -> Result<Recording, NoRun> {
         files_read,
         statuses,
         timers,
+        readings,
         ..Recording::default()
     };
     match ended {

@@ -26,6 +26,7 @@ use crate::deployment::{Installed, Size};
 use crate::dialogue::Protocol;
 use crate::plan::case::Case;
 use crate::plan::{CLIENTS, RedisKind, SYNC_TAKES};
+use crate::recording::Reading;
 use crate::recording::log::of_host;
 
 /// The programs of a run; clones are the same.
@@ -47,6 +48,8 @@ pub(super) struct State {
     pub(super) port: u16,
     /// What clients that are programs have answered.
     pub(super) answers: Answers,
+    /// What nodes have answered to the requests of `[monotonic]`.
+    pub(super) readings: Vec<Reading>,
     copies: Copies,
     /// See [`crate::recording::Recording::statuses`].
     statuses: BTreeMap<String, Vec<(Duration, i32)>>,
@@ -69,6 +72,8 @@ pub(super) struct Node {
     files: BTreeMap<String, String>,
     /// Its folder is as it was made: the files are missing.
     pub(super) is_new: bool,
+    /// How often its host has started a process.
+    pub(super) starts: u64,
     /// To the present process of its host.
     orders: Option<UnboundedSender<Order>>,
     /// To whoever reads what its program prints.
@@ -132,6 +137,7 @@ impl Programs {
             protocol,
             port,
             answers,
+            readings: Vec::new(),
             statuses: BTreeMap::new(),
             copies: case.plan.cluster.as_ref().map(Copies::of).unwrap_or_default(),
             error,
@@ -209,6 +215,7 @@ impl Node {
             is_preparing: false,
             files,
             is_new: true,
+            starts: 0,
             orders: None,
             printed: None,
             ports: BTreeSet::new(),
@@ -238,6 +245,7 @@ impl State {
             self.fail(error);
         }
         self.nodes[node].orders = Some(orders);
+        self.nodes[node].starts += 1;
         to_do
     }
 

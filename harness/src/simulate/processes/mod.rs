@@ -16,6 +16,7 @@
 //! | `files` | the folder of a run, and what is in it before the programs start |
 //! | `log` | what programs log, in the run's log |
 //! | `ready` | waits until clients can use the nodes |
+//! | `monotonic` | asks nodes for numbers that must never go down |
 
 mod client;
 mod connection;
@@ -25,6 +26,7 @@ mod host;
 mod links;
 mod log;
 mod machine;
+mod monotonic;
 mod pace;
 mod ready;
 

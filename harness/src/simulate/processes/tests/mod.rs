@@ -3,6 +3,7 @@
 mod connections;
 mod faults;
 mod links;
+mod monotonic;
 mod redis;
 
 use std::path::Path;
