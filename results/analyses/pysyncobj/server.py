@@ -1,5 +1,7 @@
 """PySyncObj's own ReplDict behind HTTP. Reads go through the Raft log too, as `setdefault`."""
 
+import json
+import os
 import sys
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Callable, Optional
@@ -7,8 +9,9 @@ from typing import Callable, Optional
 from pysyncobj import SyncObj, SyncObjConf, SyncObjException
 from pysyncobj.batteries import ReplDict
 
-# All else is as by default, where the log is compacted every 5000 entries or five minutes: no run is that long.
-CONF = SyncObjConf(journalFile="journal", fullDumpFile="dump", logCompactionMinEntries=int(sys.argv[3]))
+# By default the log is compacted every 5000 entries or five minutes: no run is that long.
+MORE = json.loads(os.environ.get("SETTINGS", "{}"))
+CONF = SyncObjConf(journalFile="journal", fullDumpFile="dump", logCompactionMinEntries=int(sys.argv[3]), **MORE)
 values = ReplDict()
 raft = SyncObj(sys.argv[1], sys.argv[2].split(","), CONF, consumers=[values])
 
@@ -18,6 +21,8 @@ class Handler(BaseHTTPRequestHandler):
     wbufsize = -1
 
     def do_GET(self) -> None:
+        if self.path == "/status":
+            return self.answer(lambda: json.dumps(raft.getStatus(), default=str), status_of_none=200)
         self.answer(lambda: values.setdefault(self.path, None, sync=True, timeout=2.9), status_of_none=404)
 
     def do_PUT(self) -> None:
