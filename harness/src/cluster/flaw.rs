@@ -8,7 +8,7 @@ use netsplit_nemesis::target::LEADER;
 
 use super::ProgramCluster;
 use super::request::Request;
-use super::template::{OfNode, OfRequest, Place, Template};
+use super::template::{OfNode, Template};
 use crate::builtin::NEMESES;
 use crate::unknown::meant;
 
@@ -54,14 +54,13 @@ impl ProgramCluster {
                 format!("a transaction has several requests, which needs `sql` or `mysql` in both: {example}"),
             ));
         }
-        if self.ready.as_ref().is_some_and(|ready| OfRequest::NAMES.iter().any(|name| ready.names(name))) {
+        if self.ready.as_ref().is_some_and(Request::has_placeholder) {
             return Some(flaw(
                 "ready",
                 "`ready` is asked before there is any key or value: leave out what is in braces".into(),
             ));
         }
-        let has_braces = |request: &Request| request.has_key() || OfRequest::NAMES.iter().any(|it| request.names(it));
-        let (name, _) = self.monotonic.iter().find(|(_, request)| has_braces(request))?;
+        let (name, _) = self.monotonic.iter().find(|(_, request)| request.has_key() || request.has_placeholder())?;
         Some(flaw(name, format!("`{name}` is asked without any key or value: leave out what is in braces")))
     }
 

@@ -121,6 +121,11 @@ impl Request {
         self.names("key") || self.value.as_ref().is_some_and(|value| value.contains("{key}"))
     }
 
+    /// Whether what is sent has anything in braces.
+    pub(super) fn has_placeholder(&self) -> bool {
+        self.templates().any(|text| text.names().next().is_some())
+    }
+
     /// Every text in it.
     pub(crate) fn templates(&self) -> impl Iterator<Item = &Template<OfRequest>> {
         let of_call = self.calls().into_iter().flat_map(|call| match call {

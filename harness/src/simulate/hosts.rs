@@ -196,12 +196,6 @@ impl Machines for Hosts {
         }
     }
 
-    fn narrowed(&mut self, from: &str, to: &str) {
-        if let Some(programs) = &self.programs {
-            programs.narrow(from, to);
-        }
-    }
-
     fn widened(&mut self, from: &str, to: &str, delay: Duration) {
         if let Some(programs) = &self.programs {
             programs.widen(from, to, delay);

@@ -69,8 +69,6 @@ pub trait Machines {
     }
     /// A cut between `a` and `b` that lost messages is over. Connections that stood across it are dead, and their hosts find out now.
     fn reconnected(&mut self, _a: &str, _b: &str) {}
-    /// The link from one host to another carries few bytes a second from now on.
-    fn narrowed(&mut self, _from: &str, _to: &str) {}
     /// The link from one host to another is narrow no more: what queued on it leaves now, and takes `delay` longer than usual.
     fn widened(&mut self, _from: &str, _to: &str, _delay: Duration) {}
 }

@@ -223,10 +223,8 @@ impl<M: Machines> Injector<M> {
                 if touched.fault.hits_messages() {
                     let conditions = self.state.conditions(from, to);
                     self.machines.link_conditions().set(from, to, conditions);
-                    match (&touched.fault, conditions.bytes_per_s) {
-                        (Fault::Throttle { .. }, Some(_)) => self.machines.narrowed(from, to),
-                        (Fault::Throttle { .. }, None) => self.machines.widened(from, to, delay),
-                        _ => {}
+                    if matches!(touched.fault, Fault::Throttle { .. }) && conditions.bytes_per_s.is_none() {
+                        self.machines.widened(from, to, delay);
                     }
                 }
             }

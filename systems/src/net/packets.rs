@@ -79,6 +79,11 @@ impl Net {
         }
     }
 
+    /// Whether bytes from one host to another queue now, since the link carries few a second.
+    pub fn is_narrow(&self, from: &str, to: &str) -> bool {
+        matches!(&self.world, World::Simulated { links, .. } if links.is_narrow(from, to))
+    }
+
     /// Sends a packet over a link of this latency, at this time of the run: how long it takes, once for each copy that arrives. One that
     /// belongs to a connection and is lost should be sent again.
     pub fn send_packet(&self, now: Duration, packet: &Packet<'_>, latency: Duration) -> Vec<Duration> {

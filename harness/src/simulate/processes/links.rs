@@ -1,6 +1,6 @@
 //! The links between the nodes' programs: those of the simulation, with its faults and its record.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::sync::Arc;
 use std::time::Duration;
@@ -24,8 +24,6 @@ pub(super) struct SimulatedLinks {
     latencies: BTreeMap<(String, String), Duration>,
     /// That of links which the plan does not name.
     latency: Duration,
-    /// The senders and receivers between which bytes queue.
-    narrow: BTreeSet<(Arc<str>, Arc<str>)>,
     /// When the present step of the simulation ends: what happens in it is noted then, since its hosts have noted theirs.
     pub(super) step_ends: Duration,
 }
@@ -43,7 +41,6 @@ impl SimulatedLinks {
             hosts: BTreeMap::new(),
             latencies: latencies.collect(),
             latency: Duration::from_millis(plan.tick_ms),
-            narrow: BTreeSet::new(),
             step_ends: Duration::ZERO,
         }
     }
@@ -78,15 +75,9 @@ impl SimulatedLinks {
 }
 
 impl Programs {
-    /// Bytes queue on this link from now on.
-    pub(crate) fn narrow(&self, from: &str, to: &str) {
-        self.0.borrow_mut().links.narrow.insert((from.into(), to.into()));
-    }
-
     /// What queues on a narrow link leaves now, and takes `delay` longer than usual.
     pub(crate) fn widen(&self, from: &str, to: &str, delay: Duration) {
         let State { engine, nodes, carrier, links, .. } = &mut *self.0.borrow_mut();
-        links.narrow.remove(&(from.into(), to.into()));
         let by = engine.now() + links.latency(from, to) + delay;
         for sender in nodes.iter().filter(|node| node.name == from) {
             for receiver in nodes.iter().filter(|node| node.name == to) {
@@ -123,8 +114,10 @@ impl Links for SimulatedLinks {
     }
 
     fn is_narrow(&self, from: Ipv4Addr, to: Ipv4Addr) -> bool {
-        let hosts = self.hosts.get(&from).cloned().zip(self.hosts.get(&to).cloned());
-        hosts.is_some_and(|hosts| self.narrow.contains(&hosts))
+        let (Some(net), Some(from), Some(to)) = (&self.net, self.hosts.get(&from), self.hosts.get(&to)) else {
+            return false;
+        };
+        net.is_narrow(from, to)
     }
 
     fn arrived(&mut self, _now: Duration, packet: &Packet<'_>) {
