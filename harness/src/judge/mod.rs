@@ -146,7 +146,7 @@ pub fn judge(case: &Case, recording: &Recording) -> Results {
     let is_contradicted = verdicts.iter().any(|judged| judged.verdict.is_invalid());
     let unusable = unusable(case, recording)
         .or_else(|| deployment.is_described().then(|| setup::mistake(case, recording, is_contradicted))?)
-        .map(|reason| reason + &setup::likely_cause(&recording.log));
+        .map(|reason| reason + &setup::most_frequent_complaint(&recording.log));
     if let Some(reason) = unusable.as_ref().filter(|_| deployment.is_described()) {
         verdicts = vec![Judged { checker: SETUP.into(), verdict: Verdict::Valid { vacuous: Some(reason.clone()) } }];
     }

@@ -21,8 +21,20 @@ const ENOUGH: usize = 10;
 const ENOUGH_IN_SILENCE: usize = 3;
 
 /// Lines that say what is wrong have one of these.
-const COMPLAINTS: &[&str] =
-    &["error", "fail", "refused", "unable", "cannot", "can't", "could not", "denied", "mismatch", "not in the cluster"];
+const COMPLAINTS: &[&str] = &[
+    "error",
+    "fail",
+    "refused",
+    "unable",
+    "cannot",
+    "can't",
+    "could not",
+    "denied",
+    "mismatch",
+    "not in the cluster",
+    "not found",
+    "no such",
+];
 
 /// Why the run is not judged; `is_contradicted` is whether a checker has found something.
 pub(super) fn mistake(case: &Case, recording: &Recording, is_contradicted: bool) -> Option<String> {
@@ -31,8 +43,8 @@ pub(super) fn mistake(case: &Case, recording: &Recording, is_contradicted: bool)
     run.never_written().or_else(|| run.never_read(case)).or_else(|| is_contradicted.then(|| run.apart())?)
 }
 
-/// The complaint that nodes logged most often, as the end of a reason; empty if there is none.
-pub(super) fn likely_cause(run_log: &str) -> String {
+/// The complaint that nodes logged most often, as the end of a reason; empty if there is none. It may be harmless.
+pub(super) fn most_frequent_complaint(run_log: &str) -> String {
     let mut complaints = BTreeMap::new();
     for line in log::lines(run_log) {
         // Times and addresses differ from one line to the next.
@@ -42,8 +54,10 @@ pub(super) fn likely_cause(run_log: &str) -> String {
         }
     }
     let most = complaints.into_values().max_by_key(|(count, line)| (*count, line.at));
-    most.map(|(_, line)| format!(". Likely cause, as {} logged: {}", line.host, shown(line.text, 300)))
-        .unwrap_or_default()
+    most.map(|(_, line)| {
+        format!(". Of all complaints this one came most often; {} logged: {}", line.host, shown(line.text, 300))
+    })
+    .unwrap_or_default()
 }
 
 struct Run<'r> {
@@ -142,5 +156,19 @@ impl Run<'_> {
             read.is_some_and(|read| self.disturbances.spare(write.operation.invocation.time, read.time))
         };
         self.accesses.writes.iter().filter(had_chance).nth(enough - 1).is_some()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::most_frequent_complaint;
+
+    #[test]
+    fn a_missing_program_is_a_complaint_and_none_is_called_the_cause() {
+        let log = "0.005s n1 INFO can't set maximum open files\n\
+                   0.005s operator1 INFO sh: 6: cli: not found\n\
+                   1.005s operator1 INFO sh: 6: cli: not found";
+        let said = most_frequent_complaint(log);
+        assert!(said.ends_with("operator1 logged: sh: 6: cli: not found") && !said.contains("cause"), "{said}");
     }
 }
