@@ -319,7 +319,9 @@ impl<'t, 'h> Lists<'t, 'h> {
             let read = |read: &&Mop| !read.write && read.key == mop.key && read.list().last() == before.map(|b| b.0);
             if let (RW, Some(read)) = (step.kind, self.txns.mops(step.from).iter().find(read)) {
                 let seen = if read.list().is_empty() { "as empty".to_owned() } else { format!("as {}", read.value) };
-                return format!("#{a} read {key} {seen}, without {}, which #{b} appended next", mop.value);
+                // Of several appends that no read shows, nobody knows which was the next one.
+                let when = if shown.is_some() { " next" } else { "" };
+                return format!("#{a} read {key} {seen}, without {}, which #{b} appended{when}", mop.value);
             }
         }
         format!("#{b} depends on #{a}")

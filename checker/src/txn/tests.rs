@@ -105,6 +105,16 @@ fn finds_g1c_where_two_transactions_read_each_other() {
 }
 
 #[test]
+fn calls_an_append_the_next_only_if_its_place_is_known() {
+    let steps = |txns: &str| {
+        analyze_list_append(&concurrent(txns)).anomalies[&Anomaly::G2Item(Scope::Data)][0].steps.join("\n")
+    };
+    let (known, unknown) = (steps("rx,ay1 ry,ax1 ax2 rx12"), steps("rx,ay1 ry,ax1 ax2"));
+    assert!(known.contains("without 1, which #1 appended next,"), "{known}");
+    assert!(unknown.contains("without 1, which #1 appended,"), "{unknown}");
+}
+
+#[test]
 fn finds_g_single_where_a_read_is_split() {
     let analysis = check(&concurrent("ax1,ay1 rx1,ry rx1,ry1"), &["G-single", "fractured-read"]);
     assert!(analysis.not.contains(&Model::SnapshotIsolation) && analysis.not.contains(&Model::ReadAtomic));

@@ -17,6 +17,9 @@ use super::words;
 /// Four operations have 24 orders; more than that nobody tries.
 const MOST_OPERATIONS: usize = 4;
 
+/// These say that nobody wrote what was read. A witness need not have every write that its reads show, so here that may be false.
+const OF_MISSING_WRITES: &[&str] = &["garbage-read", "never-written", "phantom", "thin-air-read", "unexpected"];
+
 /// An order, by places in the list of operations, and what contradicts it.
 struct Order {
     places: Vec<usize>,
@@ -65,7 +68,7 @@ fn against(checker: &dyn Checker, operations: &[&Operation<'_>], places: &[usize
         }
     }
     let Verdict::Invalid(evidence) = checker.check(&one_by_one(&ordered)) else { return None };
-    Some(contradiction(&ordered, evidence.first()?))
+    evidence.iter().find_map(|evidence| contradiction(&ordered, evidence))
 }
 
 /// The history in which each was asked when the one before it had been answered.
@@ -75,18 +78,22 @@ fn one_by_one(ordered: &[&Operation<'_>]) -> History {
     History { events: (0..).zip(events).map(number).collect() }
 }
 
-/// The evidence, in which operations have the names that they have in the run.
-fn contradiction(ordered: &[&Operation<'_>], evidence: &Evidence) -> String {
+/// The evidence, in which operations have the names that they have in the run; `None` if it may be false of the run.
+fn contradiction(ordered: &[&Operation<'_>], evidence: &Evidence) -> Option<String> {
     let named = |index: u64| usize::try_from(index / 2).ok().and_then(|at| ordered.get(at));
     if let (Some(culprit), [first, ..]) = (evidence.culprit.and_then(named), evidence.legal.as_slice()) {
         let answer = words::answer(culprit).unwrap_or_else(|| "done".to_owned());
-        return format!("Here #{} would answer {first}, and it answered {}.", culprit.index(), words::clipped(&answer));
+        let (index, answer) = (culprit.index(), words::clipped(&answer));
+        return Some(format!("Here #{index} would answer {first}, and it answered {answer}."));
+    }
+    if OF_MISSING_WRITES.contains(&evidence.anomaly.as_str()) {
+        return None;
     }
     let renamed = pieces(&evidence.summary).into_iter().map(|piece| match piece {
         Piece::Text(text) => text.to_owned(),
         Piece::Operation(index) => named(index).map_or_else(String::new, |operation| format!("#{}", operation.index())),
     });
-    renamed.collect()
+    Some(renamed.collect())
 }
 
 /// All orders of so many, beginning with the one that they have.

@@ -21,3 +21,23 @@ fn offers_no_orders_where_one_of_them_explains_the_answers() {
     read.expect("it has a read").value = Value::from("http://a");
     assert!(!sample.html().contains("<h2 id=\"orders\""), "the evidence is of another history");
 }
+
+#[test]
+fn does_not_say_that_nobody_added_what_an_operation_outside_the_witness_did() {
+    let (first, second) = (Value::from("http://a"), Value::from("http://b"));
+    let history = history(&[
+        (100, 1, Kind::Invoke, "add", first.clone()),
+        (110, 1, Kind::Ok, "add", first.clone()),
+        (120, 1, Kind::Invoke, "add", second.clone()),
+        (130, 1, Kind::Ok, "add", second.clone()),
+        (600, 1, Kind::Invoke, "read", Value::list([first.clone(), second])),
+        (610, 1, Kind::Ok, "read", Value::list([first])),
+    ]);
+    let lost = Evidence { anomaly: "lost".into(), operations: vec![2, 4], ..Evidence::default() };
+    let mut results = results(&history, Overall::Invalid, Verdict::Invalid(vec![lost]));
+    results.verdicts[0].checker = "set-full".into();
+    let case = Case::of(Plan { workload: "set".into(), ..plan() }, &Registry::builtin()).expect("it can be run");
+    let text = Sample { case, ..Sample::of(history, results) }.report().markdown();
+    let row = text.lines().find(|line| line.starts_with("| &#35;2, &#35;4 |")).unwrap_or_else(|| panic!("{text}"));
+    assert!(row.contains("http://b") && row.contains("does not show it"), "{row}");
+}
