@@ -59,4 +59,9 @@ impl Budget {
     pub(crate) fn out_of_time(&self) -> Option<Cause> {
         self.left().is_zero().then_some(Cause::Time(self.limits.time))
     }
+
+    /// The same as an `Err`.
+    pub(crate) fn in_time(&self) -> Result<(), Cause> {
+        self.out_of_time().map_or(Ok(()), Err)
+    }
 }

@@ -2,7 +2,7 @@
 //! for memory is counted over the whole process.
 
 use std::alloc::System;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use cap::Cap;
 use cpu_time::ProcessTime;
@@ -41,9 +41,9 @@ fn hard(limits: Limits) -> Vec<(&'static str, Box<dyn Checker>, History)> {
     ]
 }
 
-#[expect(clippy::disallowed_methods, reason = "bounds on real time are tested with the real clock")]
+/// The verdict and the CPU time that it took: what others do on this machine is no time of its own.
 fn timed(checker: &dyn Checker, history: &History) -> (Verdict, Duration) {
-    let started = Instant::now();
+    let started = ProcessTime::now();
     (checker.check(history), started.elapsed())
 }
 
@@ -69,7 +69,7 @@ fn a_history_that_exceeds_its_bounds_is_unknown_within_them() {
     }
     let time = Duration::from_millis(500);
     for (name, checker, history) in hard(Limits { time, ..usual }) {
-        // a busy machine may stop any one of them for longer than that
+        // a virtual machine may count as its CPU time what its host gave to others
         let took = (0..3).map(|_| {
             let (verdict, took) = timed(&*checker, &history);
             assert_eq!(verdict, Verdict::Unknown(Cause::Time(time)), "{name}");
@@ -86,10 +86,7 @@ fn evidence_takes_less_than_a_second() {
     for (operations, clients) in [(1_000, 16), (1_000, 5), (10_000, 8)] {
         let plan = Plan { operations, clients, stale_at: Some(operations / 2), repeat: true, ..PLAN };
         let (checker, history) = (linearizable(Engine::Own, Limits::default()), plan.draw());
-        // what others do on this machine is no time of its own
-        let started = ProcessTime::now();
-        let verdict = checker.check(&history);
-        let took = started.elapsed();
+        let (verdict, took) = timed(&*checker, &history);
         assert!(verdict.is_invalid(), "{verdict:?}");
         assert!(took < Duration::from_secs(1), "{operations} operations of {clients} clients took {took:?}");
     }

@@ -47,7 +47,7 @@ struct Assumed<'o, 'a, 'h> {
 impl Assumed<'_, '_, '_> {
     fn explain(mut self, budget: &Budget) -> Result<(), Stop> {
         while let Some(read) = self.open.pop_first() {
-            budget.out_of_time().map_or(Ok(()), |cause| Err(Stop::Unknown(cause)))?;
+            budget.in_time()?;
             let before: Vec<usize> = self.order.latest(&self.clocks, read).collect();
             for write in before {
                 let holds = |first, then| self.order.holds_by(&self.clocks, first, then);
@@ -59,7 +59,7 @@ impl Assumed<'_, '_, '_> {
                     }
                     Some(source) => {
                         self.later.entry(write).or_default().push(source);
-                        self.spread(write, source);
+                        self.spread(write, source, budget)?;
                     }
                 }
             }
@@ -68,12 +68,13 @@ impl Assumed<'_, '_, '_> {
     }
 
     /// Tells all that follows on `then` what was known at `first`.
-    fn spread(&mut self, first: usize, then: usize) {
+    fn spread(&mut self, first: usize, then: usize, budget: &Budget) -> Result<(), Cause> {
         let mut changed = vec![(first, then)];
         while let Some((from, at)) = changed.pop() {
             if !self.clocks.learn(at, from) {
                 continue;
             }
+            budget.in_time()?;
             let is_own = self.order.place[at].0 == self.order.place[self.last].0;
             if is_own && self.order.all[at].observed().is_some() {
                 self.open.insert(at);
@@ -84,6 +85,7 @@ impl Assumed<'_, '_, '_> {
                 after.iter().map(|(next, _)| *next as usize).chain(self.later.get(&at).into_iter().flatten().copied());
             changed.extend(after.filter(known).map(|next| (at, next)));
         }
+        Ok(())
     }
 }
 
@@ -103,7 +105,7 @@ impl Causal {
             }
         }
         for (last, open) in processes {
-            let clocks = order.clocks.clone();
+            let clocks = order.clocks.copy(budget)?;
             Assumed { order, graph: &graph, last, clocks, later: BTreeMap::new(), open }.explain(budget)?;
         }
         Ok(())

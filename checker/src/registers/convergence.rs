@@ -100,7 +100,7 @@ mod tests {
             let mut order = Order::new(&all, source);
             let is_own = (0..all.len()).any(|at| order.source[at] == Some(at));
             let truth = !is_own
-                && order.happen(&[])
+                && order.happen(&[], &Budget::start(Limits::default())).unwrap()
                 && !all.iter().any(Access::is_bogus)
                 && is_explained(&order, &mut Vec::new());
             let verdict = Convergence::default().check(&history);

@@ -26,6 +26,7 @@ pub(super) fn dependencies(order: &mut Order<'_, '_>, budget: &Budget) -> Result
     loop {
         let mut more = Vec::new();
         for read in (0..order.all.len()).filter(|at| order.all[*at].observed().is_some()) {
+            budget.in_time()?;
             let source = order.source[read];
             // a read of the initial value comes before every write, which `later` says
             if let Some(source) = source {
@@ -46,7 +47,7 @@ pub(super) fn dependencies(order: &mut Order<'_, '_>, budget: &Budget) -> Result
         if let Some(cause) = cause {
             return Err(Stop::Unknown(cause));
         }
-        if !order.happen(&all) {
+        if !order.happen(&all, budget)? {
             let cycle = order.cycle("not-sequential", &all);
             return Err(Stop::Bad(cycle.expect("what happened before itself lies on a cycle")));
         }

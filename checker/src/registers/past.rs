@@ -19,8 +19,14 @@ pub(super) enum Stop {
     Unknown(Cause),
 }
 
+impl From<Cause> for Stop {
+    fn from(cause: Cause) -> Stop {
+        Stop::Unknown(cause)
+    }
+}
+
 /// How far each process was when an access happened, as that access knew it.
-#[derive(Clone, Default)]
+#[derive(Default)]
 pub(super) struct Clocks {
     processes: usize,
     all: Vec<u32>,
@@ -29,6 +35,16 @@ pub(super) struct Clocks {
 impl Clocks {
     pub(super) fn of(&self, at: usize) -> &[u32] {
         &self.all[at * self.processes..][..self.processes]
+    }
+
+    /// A copy, piece by piece: of a long history they take gigabytes.
+    pub(super) fn copy(&self, budget: &Budget) -> Result<Clocks, Cause> {
+        let mut all = Vec::with_capacity(self.all.len());
+        for piece in self.all.chunks(1 << 16) {
+            budget.in_time()?;
+            all.extend_from_slice(piece);
+        }
+        Ok(Clocks { processes: self.processes, all })
     }
 
     /// Adds what another access knew; says whether any of it was new.
@@ -51,7 +67,10 @@ pub(super) fn traced<'h>(
     initial: &Value,
     budget: &Budget,
 ) -> Result<(Vec<Access<'h>>, Vec<Option<usize>>), Verdict> {
-    let all = traceable(within(history, initial, budget)?);
+    let all = within(history, initial, budget)?;
+    budget.in_time().map_err(Verdict::Unknown)?;
+    let all = traceable(all);
+    budget.in_time().map_err(Verdict::Unknown)?;
     match sources(&all, initial) {
         Ok(source) => Ok((all, source)),
         Err(Untraced::Undecided(why)) => Err(Verdict::Unknown(Cause::Undecided(why))),
@@ -136,7 +155,7 @@ impl<'a, 'h> Order<'a, 'h> {
     }
 
     /// Fills the clocks by all that is `known` besides; false if something happened before itself.
-    pub(super) fn happen(&mut self, known: &[(usize, usize)]) -> bool {
+    pub(super) fn happen(&mut self, known: &[(usize, usize)], budget: &Budget) -> Result<bool, Cause> {
         let graph = self.graph(known).build();
         let out = |at: usize| {
             let at = u32::try_from(at).expect("accesses are counted in 32 bits");
@@ -148,6 +167,7 @@ impl<'a, 'h> Order<'a, 'h> {
         self.clocks = Clocks { processes: self.processes, all: vec![0; self.all.len() * self.processes] };
         let mut done = 0;
         while let Some(at) = ready.pop() {
+            budget.in_time()?;
             done += 1;
             let (process, place) = self.place[at];
             self.clocks.all[at * self.processes + process] = place;
@@ -159,7 +179,7 @@ impl<'a, 'h> Order<'a, 'h> {
                 }
             }
         }
-        done == self.all.len()
+        Ok(done == self.all.len())
     }
 
     /// The latest write of each process to the key of `read` that these clocks put before it.
@@ -184,9 +204,7 @@ impl<'a, 'h> Order<'a, 'h> {
     fn conflicts(&self, budget: &Budget) -> Result<Vec<(usize, usize)>, Stop> {
         let mut conflicts = Vec::new();
         for (read, _) in self.all.iter().enumerate().filter(|(_, access)| access.observed().is_some()) {
-            if let Some(cause) = budget.out_of_time() {
-                return Err(Stop::Unknown(cause));
-            }
+            budget.in_time()?;
             for write in self.latest(&self.clocks, read) {
                 match self.source[read] {
                     None => return Err(Stop::Bad(("WriteCOInitRead", vec![write, read]))),
@@ -208,7 +226,7 @@ impl<'a, 'h> Order<'a, 'h> {
         if let Some(own) = (0..self.all.len()).find(|at| self.source[*at] == Some(*at)) {
             return Err(Stop::Bad(("CyclicCO", vec![own, own])));
         }
-        if !self.happen(&[]) {
+        if !self.happen(&[], budget)? {
             let cycle = self.cycle("CyclicCO", &[]);
             return Err(Stop::Bad(cycle.expect("what happened before itself lies on a cycle")));
         }
@@ -247,5 +265,28 @@ pub(super) fn evidence(pattern: &str, at: &[usize], all: &[Access<'_>]) -> Evide
         steps: at.iter().map(|&at| all[at].describe()).collect(),
         culprit: at.last().map(|&at| all[at].index),
         ..Evidence::default()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use super::*;
+    use crate::history::drawing::{draw, registers};
+    use crate::limits::Limits;
+
+    #[test]
+    fn what_is_prepared_for_a_search_ends_with_its_time_too() {
+        let (enough, over) = (Limits::default(), Limits { time: Duration::ZERO, ..Limits::default() });
+        let (enough, over, cause) = (Budget::start(enough), Budget::start(over), Cause::Time(Duration::ZERO));
+        let history = draw(&registers("1wx1 2rx1"));
+        assert_eq!(traced(&history, &Value::Nil, &over).err(), Some(Verdict::Unknown(cause.clone())));
+        let (all, source) = traced(&history, &Value::Nil, &enough).unwrap();
+        let mut order = Order::new(&all, source);
+        assert_eq!(order.happen(&[], &over), Err(cause.clone()));
+        assert_eq!(order.happen(&[], &enough), Ok(true));
+        assert_eq!(order.clocks.copy(&over).err(), Some(cause));
+        assert_eq!(order.clocks.copy(&enough).unwrap().of(1), [1, 1]);
     }
 }

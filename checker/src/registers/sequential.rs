@@ -199,7 +199,7 @@ impl Sequential {
         }
         let (all, source) = match traced(history, &self.initial, budget) {
             Ok(traced) => traced,
-            Err(Verdict::Unknown(cause)) => return Err(cause),
+            Err(Verdict::Unknown(cause @ Cause::Undecided(_))) => return Err(cause),
             Err(verdict) => return Ok(verdict),
         };
         let mut order = Order::new(&all, source);
