@@ -1,0 +1,86 @@
+"""`emptied.py ext4|xfs [sync]`, as root: three servers lose power six seconds after their work queue was emptied.
+
+Their file system is on an image, and is shut down unflushed. With `sync` it is flushed first.
+"""
+
+import asyncio
+import logging
+import os
+import subprocess
+import sys
+import tempfile
+import time
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parent / "lib"))
+import nats
+
+TROUBLES = (nats.errors.Error, asyncio.TimeoutError, OSError)
+CONFIGURATION = """server_name: n{0}
+listen: 127.0.0.1:430{0}
+jetstream {{ store_dir: disk/n{0}, sync_interval: always }}
+cluster {{ name: all, listen: 127.0.0.1:630{0}, routes: [nats://127.0.0.1:6301, nats://127.0.0.1:6302, nats://127.0.0.1:6303] }}
+"""
+servers: list[subprocess.Popen[bytes]] = []
+logging.disable()
+
+
+def shell(command: str) -> None:
+    subprocess.run(command, shell=True, check=True)
+
+
+def start() -> None:
+    shell("mount -o loop image disk")
+    for node in "123":
+        Path(f"{node}.conf").write_text(CONFIGURATION.format(node))
+        servers.append(subprocess.Popen(["nats-server", "-c", f"{node}.conf", "-l", f"{node}.log"]))
+    time.sleep(10)
+
+
+def stop() -> None:
+    while servers:
+        servers[-1].kill()
+        servers.pop().wait()
+    shell("umount disk")
+
+
+async def fill_and_empty() -> None:
+    connection = await nats.connect("127.0.0.1:4301")
+    streams = connection.jetstream(timeout=30)
+    await streams.add_stream(name="work", retention="workqueue", num_replicas=3)
+    # More than 8 MB of log make each server write a snapshot.
+    for _ in range(100):
+        await streams.publish("work", os.urandom(100_000))
+    consumer = await streams.pull_subscribe("work", "all")
+    await asyncio.sleep(20)
+    for _ in range(100):
+        await (await consumer.fetch(1))[0].ack_sync(timeout=30)
+    await connection.close()
+
+
+async def publish() -> str:
+    streams, began = (await nats.connect("127.0.0.1:4301")).jetstream(timeout=2), time.monotonic()
+    while time.monotonic() - began < 120:
+        try:
+            return f"the next message is number {(await streams.publish('work', b'')).seq}"
+        except TROUBLES:
+            await asyncio.sleep(1)
+    return "the stream took no message in two minutes"
+
+
+with tempfile.TemporaryDirectory() as work:
+    os.chdir(work)
+    shell(f"mkdir disk && truncate -s 1G image && mkfs.{sys.argv[1]} -q image")
+    try:
+        start()
+        asyncio.run(fill_and_empty())
+        time.sleep(6)
+        if sys.argv[2:] == ["sync"]:
+            shell("sync -f disk")
+        shell("xfs_io -x -c shutdown disk")
+        stop()
+        start()
+        print(asyncio.run(publish()))
+        shell("grep -c 'catchup aborted, no leader' ?.log || true")
+    finally:
+        stop()
