@@ -1,11 +1,14 @@
 """`emptied.py ext4|xfs [sync]`, as root: three servers lose power six seconds after their work queue was emptied.
 
 Their file system is on an image, and is shut down unflushed. With `sync` it is flushed first.
+
+`emptied.py fill NODE` only fills and empties the queue, for `emptied.toml`.
 """
 
 import asyncio
 import logging
 import os
+import signal
 import subprocess
 import sys
 import tempfile
@@ -44,15 +47,15 @@ def stop() -> None:
     shell("umount disk")
 
 
-async def fill_and_empty() -> None:
-    connection = await nats.connect("127.0.0.1:4301")
+async def fill_and_empty(address: str) -> None:
+    connection = await nats.connect(address)
     streams = connection.jetstream(timeout=30)
-    await streams.add_stream(name="work", retention="workqueue", num_replicas=3)
+    await streams.add_stream(name="q0", retention="workqueue", num_replicas=3)
     # More than 8 MB of log make each server write a snapshot.
     for _ in range(100):
-        await streams.publish("work", os.urandom(100_000))
-    consumer = await streams.pull_subscribe("work", "all")
-    await asyncio.sleep(20)
+        await streams.publish("q0", os.urandom(100_000))
+    consumer = await streams.pull_subscribe("q0", "all")
+    await asyncio.sleep(10)
     for _ in range(100):
         await (await consumer.fetch(1))[0].ack_sync(timeout=30)
     await connection.close()
@@ -62,18 +65,23 @@ async def publish() -> str:
     streams, began = (await nats.connect("127.0.0.1:4301")).jetstream(timeout=2), time.monotonic()
     while time.monotonic() - began < 120:
         try:
-            return f"the next message is number {(await streams.publish('work', b'')).seq}"
+            return f"the next message is number {(await streams.publish('q0', b'')).seq}"
         except TROUBLES:
             await asyncio.sleep(1)
     return "the stream took no message in two minutes"
 
+
+if sys.argv[1] == "fill":
+    time.sleep(15)
+    asyncio.run(fill_and_empty(sys.argv[2]))
+    signal.pause()
 
 with tempfile.TemporaryDirectory() as work:
     os.chdir(work)
     shell(f"mkdir disk && truncate -s 1G image && mkfs.{sys.argv[1]} -q image")
     try:
         start()
-        asyncio.run(fill_and_empty())
+        asyncio.run(fill_and_empty("127.0.0.1:4301"))
         time.sleep(6)
         if sys.argv[2:] == ["sync"]:
             shell("sync -f disk")

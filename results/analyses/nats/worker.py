@@ -73,8 +73,9 @@ async def drained(address: str, queue: str) -> list[int]:
         try:
             streams = (await connected(address)).jetstream(timeout=0.8)
             values += await taken(streams, queue, 500)
-            consumer = await streams.consumer_info(queue, "all")
-            if consumer.cluster.leader and not consumer.num_pending and not consumer.num_ack_pending:
+            # A consumer may have a leader, and nothing pending, while its stream has none and holds messages back.
+            stream, consumer = await streams.stream_info(queue), await streams.consumer_info(queue, "all")
+            if stream.cluster.leader and consumer.cluster.leader and not consumer.num_pending and not consumer.num_ack_pending:
                 return values
         except TROUBLES:
             await asyncio.sleep(0.3)
