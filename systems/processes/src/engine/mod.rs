@@ -185,6 +185,7 @@ pub struct Engine {
 impl Engine {
     /// A cluster without nodes whose files are below `folder`. Equal seeds make equal runs.
     pub fn new(seed: u64, folder: &Path, bounds: Bounds) -> Result<Engine, Error> {
+        sys::raise_descriptor_limit();
         fs::create_dir_all(folder).map_err(Error::system("the cluster's folder"))?;
         let flags = SockFlag::SOCK_CLOEXEC | SockFlag::SOCK_NONBLOCK;
         let line = socketpair(AddressFamily::Unix, SockType::Datagram, None, flags)

@@ -87,7 +87,6 @@ pub(crate) fn trace(command: &mut Command, around: Surroundings) {
             let most = getrlimit(what)?.1.min(most);
             setrlimit(what, most, most)
         };
-        limit(Resource::RLIMIT_NOFILE, OPEN_FILES)?;
         limit(Resource::RLIMIT_FSIZE, around.file_size_bytes)?;
         limit(Resource::RLIMIT_CORE, 0)?;
         // SAFETY: these calls take numbers only.
@@ -101,14 +100,14 @@ pub(crate) fn trace(command: &mut Command, around: Surroundings) {
             for (first, last) in [(3, FOLDER_FD - 1), (LINE_FD + 1, RawFd::MAX)] {
                 libc::syscall(libc::SYS_close_range, first, last, libc::CLOSE_RANGE_CLOEXEC);
             }
-            check(libc::dup2(around.folder.as_raw_fd(), FOLDER_FD))?;
-            check(libc::dup2(around.page, PAGE_FD))?;
-            check(libc::dup2(around.line, LINE_FD))?;
             // Containers forbid it. Then addresses differ from run to run, and few programs show them.
             libc::personality(libc::ADDR_NO_RANDOMIZE as libc::c_ulong);
             check(libc::prctl(libc::PR_SET_TSC, libc::PR_TSC_SIGSEGV))?;
             check(libc::ptrace(libc::PTRACE_TRACEME, 0, 0, 0) as libc::c_int)?;
         }
+        // This comes late because it may overwrite the pipe on which the standard library reports errors.
+        install_reserved([(around.folder.as_raw_fd(), FOLDER_FD), (around.page, PAGE_FD), (around.line, LINE_FD)])?;
+        limit(Resource::RLIMIT_NOFILE, OPEN_FILES)?;
         seccompiler::apply_filter(&around.filter).map_err(|_| io::Error::last_os_error())?;
         let Image { path, arguments, variables, .. } = &around.image;
         // From here on most calls fail until the engine follows them, those by which the standard library reports errors too.
@@ -121,6 +120,33 @@ pub(crate) fn trace(command: &mut Command, around: Surroundings) {
     };
     // SAFETY: `prepare` makes system calls only: it neither allocates nor locks between fork and exec.
     unsafe { command.pre_exec(prepare) };
+}
+
+/// Duplicates each `(source, target)` pair. A source may itself have one of the reserved target numbers.
+fn install_reserved<const N: usize>(mut pairs: [(RawFd, RawFd); N]) -> Result<(), Errno> {
+    let targets = pairs.map(|(_, target)| target);
+    for (source, _) in &mut pairs {
+        // A duplicate may get another reserved number. It stays open, so the next duplicate cannot get that number.
+        while targets.contains(source) {
+            // SAFETY: the call takes numbers only.
+            *source = Errno::result(unsafe { libc::fcntl(*source, libc::F_DUPFD_CLOEXEC, 3) })?;
+        }
+    }
+    for (source, target) in pairs {
+        // SAFETY: the call takes numbers only, and the process is about to be replaced, so nothing uses the old target.
+        Errno::result(unsafe { libc::dup2(source, target) })?;
+    }
+    Ok(())
+}
+
+/// Raises this process's soft limit on descriptors to the hard limit. The engine holds descriptors for every connection of every node.
+pub(crate) fn raise_descriptor_limit() {
+    if let Ok((soft, hard)) = getrlimit(Resource::RLIMIT_NOFILE)
+        && soft < hard
+    {
+        // Small clusters still run with the old limit, and large ones report EMFILE.
+        let _ = setrlimit(Resource::RLIMIT_NOFILE, hard, hard);
+    }
 }
 
 /// Why a traced thread stopped.
