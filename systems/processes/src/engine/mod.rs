@@ -66,6 +66,7 @@ mod signalfd;
 mod signals;
 mod sockets;
 mod spinning;
+mod stable_hash;
 mod start;
 mod starts;
 mod sys;

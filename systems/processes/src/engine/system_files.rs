@@ -3,13 +3,12 @@
 //! What [`crate::engine::process_files`] shows of processes is below `/proc`, too. A machine has one processor and 8 GiB of memory, half of
 //! them free, whatever runs on it: what a program is shown does not depend on how fast this machine is.
 
-use std::hash::{DefaultHasher, Hash, Hasher};
-
 use nix::libc;
 
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, Fault};
 use crate::engine::identity::USER;
+use crate::engine::stable_hash::hash_name;
 use crate::engine::time::ticks;
 use crate::program::FOLDER;
 
@@ -70,11 +69,7 @@ impl Engine {
                 names.fold("127.0.0.1 localhost\n".to_owned(), |all, line| all + &line)
             }
             "/etc/hostname" | "/proc/sys/kernel/hostname" => format!("{}\n", self.node(call).machine.name),
-            "/etc/machine-id" => {
-                let mut hasher = DefaultHasher::new();
-                self.node(call).machine.name.hash(&mut hasher);
-                format!("{0:016x}{0:016x}\n", hasher.finish())
-            }
+            "/etc/machine-id" => format!("{0:016x}{0:016x}\n", hash_name(&self.node(call).machine.name)),
             "/etc/passwd" => format!("root:x:0:0:root:/root:/bin/sh\nuser:x:{USER}:{USER}:user:{FOLDER}:/bin/sh\n"),
             "/etc/group" => format!("root:x:0:\nuser:x:{USER}:\n"),
             "/proc/uptime" => {

@@ -1,6 +1,5 @@
 //! Who is bound where: one port has room for a socket at each address, and for several that share it.
 
-use std::hash::{DefaultHasher, Hash, Hasher};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::os::fd::AsRawFd;
 
@@ -15,6 +14,7 @@ use crate::engine::sockets::addresses::Family;
 use crate::engine::sockets::inbox::Inbox;
 use crate::engine::sockets::options::Options;
 use crate::engine::sockets::udp::Datagrams;
+use crate::engine::stable_hash::hash_route;
 use crate::event::End;
 use crate::program::NodeId;
 
@@ -182,8 +182,6 @@ impl Sockets {
         all.sort_unstable();
         let best = all.first()?.0;
         let equal: Vec<u64> = all.into_iter().take_while(|one| one.0 == best).map(|(.., inode)| inode).collect();
-        let mut hasher = DefaultHasher::new();
-        (seed, to, from).hash(&mut hasher);
-        Some(equal[(hasher.finish() % equal.len() as u64) as usize])
+        Some(equal[(hash_route(seed, from, to) % equal.len() as u64) as usize])
     }
 }
