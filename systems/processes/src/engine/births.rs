@@ -92,7 +92,6 @@ impl Engine {
         known.descriptors.clear();
         known.sites = Sites::default();
         known.name = OnceCell::new();
-        known.shared_pages.clear();
         known.spins.clear();
         known.timers.retain(|&number, _| crate::engine::timers::ALARMS.contains(&number));
         known.signal_descriptors.clear();

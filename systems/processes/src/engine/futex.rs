@@ -1,17 +1,17 @@
 //! Futexes: threads that wait for one another do it here, so that who wakes is the same in every run.
 //!
-//! Processes that share memory may have it at different addresses: then the file behind it tells that two futexes are one.
+//! A futex is identified by its memory, not by its address. Shared memory may be mapped at different addresses, and after `fork` the same
+//! address may refer to two private copies.
 
-use std::fs;
 use std::time::Duration;
 
 use nix::errno::Errno;
 use nix::libc;
-use nix::unistd::Pid;
 use syscalls::Sysno as S;
 
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, Fault};
+use crate::engine::memory::Memory;
 use crate::engine::tasks::{Next, ProcessId, ThreadId, Wait};
 
 const FUTEX_LOCK_PI2: i32 = 13;
@@ -88,7 +88,7 @@ impl Engine {
     }
 
     /// Those who wait there, in the order in which they began to.
-    pub(crate) fn waiters(&mut self, at: Place, mask: u32) -> Vec<ThreadId> {
+    pub(crate) fn waiters(&self, at: Place, mask: u32) -> Vec<ThreadId> {
         let node = self.processes[&at.process].node;
         // Another process may have shared memory at another address.
         let (from, to) = if at.shared { (0, u64::MAX) } else { (at.address, at.address) };
@@ -105,11 +105,8 @@ impl Engine {
             .collect();
         let mut found: Vec<(u64, ThreadId)> = Vec::new();
         for (place, id, other) in waiting {
-            let meets = if other.process == at.process {
-                other.address == at.address
-            } else {
-                other.shared && at.shared && (other.address == at.address || self.is_one_file(at, other))
-            };
+            let meets = other.process == at.process && other.address == at.address
+                || other.shared && at.shared && self.is_same_word(at, Memory(self.threads[&id].tid), other.address);
             if meets {
                 found.push((place, id));
             }
@@ -118,17 +115,28 @@ impl Engine {
         found.into_iter().map(|(_, id)| id).collect()
     }
 
-    fn is_one_file(&mut self, one: Place, other: Place) -> bool {
+    /// Returns whether `at` and the word at `address` in `memory` are the same physical memory.
+    ///
+    /// The engine does not see `munmap` or `mremap`, so it cannot cache mappings. It changes one word briefly and reads the other instead. No
+    /// program can notice this, because all threads are stopped.
+    fn is_same_word(&self, at: Place, memory: Memory, address: u64) -> bool {
         const PAGE_SIZE: u64 = 4096;
-        if one.address % PAGE_SIZE != other.address % PAGE_SIZE {
+        if at.address % PAGE_SIZE != address % PAGE_SIZE {
             return false;
         }
-        let behind = [one, other].map(|place| {
-            let process = self.processes.get_mut(&place.process).expect("a thread of it waits, or wakes others");
-            let page = place.address / PAGE_SIZE * PAGE_SIZE;
-            *process.shared_pages.entry(page).or_insert_with(|| file_behind(process.pid, page))
-        });
-        behind[0].is_some() && behind[0] == behind[1]
+        // The main thread may have exited, and then its memory cannot be read.
+        let mut threads = self.threads.values().filter(|thread| thread.process == at.process);
+        let own = threads.find_map(|thread| Some((Memory(thread.tid), Memory(thread.tid).half(at.address).ok()?)));
+        let Some((own, value)) = own.filter(|&(_, value)| memory.half(address) == Ok(value)) else { return false };
+        let mirrors = |(writer, written): (Memory, u64), (reader, read): (Memory, u64)| {
+            writer.write(written, &(!value).to_le_bytes())?;
+            let seen = reader.half(read);
+            writer.write(written, &value.to_le_bytes())?;
+            Ok::<_, Errno>(seen? != value)
+        };
+        // Either mapping may be read-only.
+        let (one, other) = ((own, at.address), (memory, address));
+        mirrors(one, other).or_else(|_| mirrors(other, one)).unwrap_or(false)
     }
 
     fn wake_futex(&mut self, call: &Call, address: u64, shared: bool, count: i32, bits: u32) -> i64 {
@@ -142,6 +150,8 @@ impl Engine {
         let mut moved = 0;
         for id in waiters.into_iter().take(usize::try_from(count).unwrap_or_default()) {
             if let Some(Wait::Futex { address, .. }) = &mut self.thread(id).wait {
+                // The waiter may have mapped the memory at another address than the caller.
+                let to = address.wrapping_add(to.wrapping_sub(from));
                 let before = std::mem::replace(address, to);
                 self.futexes.remove(&(before, id));
                 self.futexes.insert((to, id));
@@ -188,7 +198,7 @@ impl Engine {
         let mut joiners = Vec::new();
         for (&id, thread) in self.threads.iter().filter(|(_, thread)| thread.process == process) {
             if let Some(Wait::Futex { address, seen, .. }) = thread.wait
-                && crate::engine::memory::Memory(thread.tid).half(address).is_ok_and(|now| now != seen)
+                && Memory(thread.tid).half(address).is_ok_and(|now| now != seen)
             {
                 joiners.push(id);
             }
@@ -197,18 +207,4 @@ impl Engine {
             self.wake(id, Next::Answer(0));
         }
     }
-}
-
-/// The inode of the file whose content is shared at this page, and the place in it.
-fn file_behind(pid: Pid, page: u64) -> Option<(u64, u64)> {
-    let maps = fs::read_to_string(format!("/proc/{pid}/maps")).ok()?;
-    maps.lines().find_map(|line| {
-        let mut fields = line.split_whitespace();
-        let (start, end) = fields.next()?.split_once('-')?;
-        let number = |digits| u64::from_str_radix(digits, 16).ok();
-        let (start, end) = (number(start)?, number(end)?);
-        let shared = fields.next()?.ends_with('s');
-        let (offset, _device, inode) = (number(fields.next()?)?, fields.next()?, fields.next()?.parse().ok()?);
-        ((start..end).contains(&page) && shared).then_some((inode, offset + page - start))
-    })
 }

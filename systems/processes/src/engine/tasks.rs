@@ -187,8 +187,6 @@ pub(crate) struct Process {
     pub(crate) descriptors: Descriptors,
     pub(crate) sites: Sites,
     pub(crate) timers: BTreeMap<i32, Timer>,
-    /// The files behind pages in which it has futexes that other processes may use: inodes and places.
-    pub(crate) shared_pages: BTreeMap<u64, Option<(u64, u64)>>,
     /// Where its threads wait by spinning.
     pub(crate) spins: Vec<Spin>,
     /// Descriptors on which it gets signals, with the signals of each.
@@ -244,7 +242,6 @@ impl Process {
             descriptors: Descriptors::default(),
             sites: Sites::default(),
             timers: BTreeMap::new(),
-            shared_pages: BTreeMap::new(),
             spins: Vec::new(),
             signal_descriptors: BTreeMap::new(),
             name: OnceCell::new(),
