@@ -3,7 +3,7 @@
 //! | part | file |
 //! |---|---|
 //! | threads in another order, held up at drawn places | `interleave`, `breakpoints`, `program_code`, `instructions` |
-//! | who runs, one thread's turn with its system calls, and threads that wait by spinning | `scheduler`, `turn`, `entry`, `spinning` |
+//! | who runs, one thread's turn with its system calls, and threads that wait by spinning | `scheduler`, `turn`, `entry`, `spinning`, `endless_loops` |
 //! | what becomes of each system call | the table in `routes`, and one file for each family |
 //! | calls that need no stop | `direct` |
 //! | clocks, sleep, alarms | `clock`, `time`, `timers` |
@@ -33,6 +33,7 @@ mod delivery;
 mod descriptors;
 mod direct;
 mod disk;
+mod endless_loops;
 mod entry;
 mod faults;
 mod files;

@@ -7,8 +7,9 @@
 //! A long loop, or one that counts its rounds without looking at the count, may take locks on its way. It makes way for a while, each time at
 //! another place, which hangs on the loop alone.
 //!
-//! A loop that looks at its count is not distinguished from one that computes. It makes way after some seconds of processor time, which no
-//! seed repeats.
+//! A loop that tests its count cannot be told from a computation, and no seed determines a point at which to preempt it. So the engine lets
+//! it run. Only when it is halfway to being killed for [`Bounds::silence`](crate::Bounds::silence) does the engine preempt it, and report that
+//! the run may not replay.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -19,6 +20,7 @@ use nix::sys::ptrace;
 use nix::unistd::Pid;
 
 use crate::engine::Engine;
+use crate::engine::endless_loops::{Round, period};
 use crate::engine::memory::Memory;
 use crate::engine::processor::{PAUSE, RESUME, Registers, reads_flags};
 use crate::engine::sys::{self, Stop, Until};
@@ -33,11 +35,17 @@ const LONGEST_LOOP: usize = 1000;
 /// A loop whose registers came back so often looks at no counter, not in memory either: comparing it would change the flags.
 const ROUNDS: usize = 16;
 
-/// The watchdog asks for a look after 20 ms of processor time, and each time after twice as long. With this one, after 2.6 s, a thread makes
-/// way that does not come back to where it was.
-const LOOKS: u32 = 8;
+/// After the first preemption on a node, the run is already nondeterministic. Later preemptions come after this much CPU time.
+const REPEATED_PREEMPTION: Duration = Duration::from_secs(1);
 
-/// For so long.
+/// The missing feature that is reported at a node's first preemption.
+pub(crate) const PREEMPTION: &str =
+    "deterministic preemption of a long computation without system calls (this run may not replay)";
+
+/// The search for a loop covers at most this many times [`LONGEST_LOOP`] instructions.
+const MAX_LOOKS: u32 = 8;
+
+/// A thread that makes way waits for this long.
 const WAY: Duration = Duration::from_millis(100);
 
 /// From one place at which a loop makes way to the next: a prime above the length of any, so that each place has its turn.
@@ -66,12 +74,12 @@ pub(crate) enum Led {
 
 impl Engine {
     /// A thread is silent for long: finds out whether it waits by spinning, and lets it wait then.
-    pub(crate) fn look_at_silence(&mut self, id: ThreadId) -> Result<Led, Error> {
+    pub(crate) fn look_at_silence(&mut self, id: ThreadId, silent_for: Duration) -> Result<Led, Error> {
         let tid = self.threads[&id].tid;
         if !self.others_matter(id) {
             return Ok(Led::On);
         }
-        self.thread(id).looks += 1;
+        self.thread(id).looks = (self.threads[&id].looks + 1).min(MAX_LOOKS);
         let (longest, memory) = (LONGEST_LOOP * self.threads[&id].looks as usize, Memory(tid));
         let mut path = vec![registers(tid)?];
         let round = loop {
@@ -81,23 +89,27 @@ impl Engine {
             let now = registers(tid)?;
             match path.len() {
                 length if is_alike(memory, &now, &path[0]) => break length,
-                length if length == longest => return Ok(self.make_way(id)),
+                length if length == longest => return self.look_at_changing_loop(id, &path, silent_for),
                 _ => path.push(now),
             }
         };
-        let mut counts = false;
+        let (mut counts, vectors) = (false, vector_registers(tid)?);
         for step in 1..=ROUNDS * round {
             if let stopped @ Led::Stopped(..) = self.lead(id, 1)? {
                 return Ok(stopped);
             }
             let now = registers(tid)?;
             if !is_alike(memory, &now, &path[step % round]) {
-                return Ok(self.make_way(id));
+                return self.look_at_changing_loop(id, &[&path[..], &path].concat(), silent_for);
             }
             counts |= now != path[step % round];
         }
+        // A floating-point or SIMD computation may leave all general registers unchanged.
+        if vector_registers(tid)? != vectors {
+            return self.look_at_changing_loop(id, &[&path[..], &path].concat(), silent_for);
+        }
         if counts || round > LONGEST_LOOP {
-            return self.make_way_in(id, &path);
+            return self.make_way_in(id, &path, silent_for);
         }
         // Who does not have to wait never comes to the instruction that is made for this.
         let places = || path.iter().map(|registers| registers.rip);
@@ -114,6 +126,27 @@ impl Engine {
             known.push(spin);
         }
         Ok(self.let_spin(id, spin))
+    }
+
+    /// Handles a thread whose registers change from round to round of `path`. It makes way if the changes cannot end its loop.
+    fn look_at_changing_loop(&mut self, id: ThreadId, path: &[Registers], silent_for: Duration) -> Result<Led, Error> {
+        let Some(period) = period(path) else { return Ok(self.make_way(id, silent_for)) };
+        let tid = self.threads[&id].tid;
+        let (mut round, mut path) = (Round::new(), Vec::new());
+        for _ in 0..period {
+            let now = registers(tid)?;
+            if round.record(Memory(tid), &now).is_none() {
+                return Ok(self.make_way(id, silent_for));
+            }
+            path.push(now);
+            if let stopped @ Led::Stopped(..) = self.lead(id, 1)? {
+                return Ok(stopped);
+            }
+        }
+        if round.is_endless(Memory(tid), &path[0], &registers(tid)?) {
+            return self.make_way_in(id, &path, silent_for);
+        }
+        Ok(self.make_way(id, silent_for))
     }
 
     /// A thread came to a breakpoint, or waits there: says whether it spins still.
@@ -164,23 +197,32 @@ impl Engine {
 
     fn let_spin(&mut self, id: ThreadId, spin: Spin) -> Led {
         self.thread(id).spin = Some(spin);
+        self.watchdog.preempted();
         self.hold(id, Wait::Spin, None);
         Led::Waits
     }
 
-    /// A thread that works for long and does not come back to where it was lets others run now and then.
-    fn make_way(&mut self, id: ThreadId) -> Led {
-        if self.threads[&id].looks < LOOKS { Led::On } else { self.let_others_run(id) }
+    /// Preempts a thread that is not known to spin, but only as the last resort before the watchdog kills it.
+    fn make_way(&mut self, id: ThreadId, silent_for: Duration) -> Led {
+        let node = self.threads[&id].node;
+        let is_repeated = self.nodes[node.0].lacks.contains(&PREEMPTION) && silent_for >= REPEATED_PREEMPTION;
+        if !is_repeated && silent_for < self.bounds.silence / 2 {
+            return Led::On;
+        }
+        self.lacks(node, PREEMPTION);
+        self.let_others_run(id)
     }
 
     /// A thread stands at the first of these steps of its loop. At first it makes way in the outermost function, which holds the fewest locks.
-    fn make_way_in(&mut self, id: ThreadId, path: &[Registers]) -> Result<Led, Error> {
+    fn make_way_in(&mut self, id: ThreadId, path: &[Registers], silent_for: Duration) -> Result<Led, Error> {
         let mut visits: BTreeMap<_, Vec<usize>> = BTreeMap::new();
         for (step, registers) in path.iter().enumerate() {
             visits.entry((Reverse(registers.rsp), registers.rip)).or_default().push(step);
         }
         let once: Vec<usize> = visits.into_values().filter(|steps| steps.len() == 1).flatten().collect();
-        let Some(nth) = (self.threads[&id].ways * STRIDE).checked_rem(once.len()) else { return Ok(self.make_way(id)) };
+        let Some(nth) = (self.threads[&id].ways * STRIDE).checked_rem(once.len()) else {
+            return Ok(self.make_way(id, silent_for));
+        };
         self.thread(id).ways += 1;
         Ok(match self.lead(id, once[nth])? {
             Led::On => self.let_others_run(id),
@@ -190,6 +232,7 @@ impl Engine {
 
     fn let_others_run(&mut self, id: ThreadId) -> Led {
         self.thread(id).looks = 0;
+        self.watchdog.preempted();
         let soon = self.now + WAY;
         self.hold(id, Wait::Spin, Some(soon));
         Led::Waits
@@ -198,15 +241,13 @@ impl Engine {
     /// Leads a thread over so many instructions.
     fn lead(&self, id: ThreadId, instructions: usize) -> Result<Led, Error> {
         let tid = self.threads[&id].tid;
-        for _ in 0..instructions {
+        let mut left = instructions;
+        while left > 0 {
             survives(sys::run(tid, Until::Step, 0))?;
             match sys::wait(Some(tid)).map_err(Error::system("waiting for a program"))? {
-                (_, Stop::Signal(libc::SIGTRAP))
-                    if !self.breakpoints.is_empty() && self.is_after_breakpoint(id, &registers(tid)?) =>
-                {
-                    return Ok(Led::Stopped(tid, Stop::Signal(libc::SIGTRAP)));
-                }
-                (_, Stop::Signal(libc::SIGTRAP | libc::SIGSTOP)) => {}
+                // A late interruption by the watchdog arrives before the instruction has run.
+                (_, Stop::Signal(libc::SIGSTOP)) => {}
+                (_, Stop::Signal(libc::SIGTRAP)) if is_step(tid) => left -= 1,
                 (tid, stop) => return Ok(Led::Stopped(tid, stop)),
             }
         }
@@ -232,4 +273,15 @@ fn is_alike(memory: Memory, now: &Registers, before: &Registers) -> bool {
 fn registers(tid: Pid) -> Result<Registers, Error> {
     let now = ptrace::getregs(tid).map_err(Error::system("reading registers"))?;
     Ok(Registers { eflags: now.eflags & !RESUME, ..now })
+}
+
+/// Returns whether a `SIGTRAP` comes from single-stepping or a debug register, and not from an `int3` instruction or another thread.
+fn is_step(tid: Pid) -> bool {
+    ptrace::getsiginfo(tid).is_ok_and(|info| info.si_code > 0 && info.si_code != libc::SI_KERNEL)
+}
+
+/// Returns the x87 and SSE registers.
+fn vector_registers(tid: Pid) -> Result<([u32; 32], [u32; 64]), Error> {
+    let all = ptrace::getregset::<ptrace::regset::NT_PRFPREG>(tid).map_err(Error::system("reading registers"))?;
+    Ok((all.st_space, all.xmm_space))
 }

@@ -53,6 +53,8 @@ pub(crate) struct Thread {
     pub(crate) next: Next,
     /// What is to be done at the end of the system call that it is in.
     pub(crate) after: Option<After>,
+    /// The kernel executes a call that the watchdog's signal could cut short, so the watchdog waits for the end of the call.
+    pub(crate) in_long_call: bool,
     /// The signal that it gets when it runs on.
     pub(crate) signal: i32,
     /// The signals that are blocked while it waits, if its call says so.
@@ -281,6 +283,7 @@ impl Thread {
             entry,
             next: Next::Resume,
             after: None,
+            in_long_call: false,
             signal: 0,
             mask: None,
             awaited: 0,

@@ -28,11 +28,29 @@ impl Engine {
         if let Some(action) = self.handle_socket_transfer(call)? {
             return Ok(action);
         }
-        match call.number {
+        let action = match call.number {
             S::read | S::readv | S::preadv2 => self.handle_read(call),
             S::write | S::writev | S::pwrite64 | S::pwritev | S::pwritev2 => self.handle_write(call),
             S::copy_file_range | S::sendfile | S::splice | S::tee => self.handle_copy(call),
             _ => self.handle_memory_copy(call),
+        }?;
+        if matches!(action, Action::Kernel) && self.may_be_cut_short(call) {
+            self.thread(call.thread).in_long_call = true;
+        }
+        Ok(action)
+    }
+
+    /// Returns whether the kernel checks for signals in the middle of this call, and the call may take long enough to attract the watchdog.
+    fn may_be_cut_short(&mut self, call: &Call) -> bool {
+        const LONG_BYTES: u64 = 1 << 20;
+        match call.number {
+            S::sendfile => call.args[3] >= LONG_BYTES,
+            S::copy_file_range | S::splice => call.args[4] >= LONG_BYTES,
+            // For example, a read of `/dev/zero`.
+            S::read if call.args[2] >= LONG_BYTES => {
+                self.descriptor(call, call.int(0)).is_ok_and(|descriptor| descriptor.kind == Kind::Other)
+            }
+            _ => false,
         }
     }
 

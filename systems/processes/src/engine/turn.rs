@@ -9,6 +9,7 @@ use nix::unistd::Pid;
 
 use crate::engine::Engine;
 use crate::engine::clock::{READS_PER_MICROSECOND, nanoseconds};
+use crate::engine::direct::is_in_stub;
 use crate::engine::processor::{self, Registers};
 use crate::engine::spinning::Led;
 use crate::engine::sys::{self, Stop, Until};
@@ -90,6 +91,19 @@ impl Engine {
                 Some(stop) => stop,
                 None => sys::wait(self.sure_to_stop(id)).map_err(Error::system("waiting for a program"))?,
             };
+            if stop == Stop::Signal(libc::SIGSTOP) && tid == self.threads[&id].tid {
+                let Some(silent_for) = self.watchdog.stopped(false).filter(|_| self.may_inspect(id)) else {
+                    self.run_thread(id, 0)?;
+                    continue;
+                };
+                calls += self.count_direct(id);
+                match self.look_at_silence(id, silent_for)? {
+                    Led::Stopped(tid, stop) => seen = Some((tid, stop)),
+                    Led::Waits => return Ok(()),
+                    Led::On => self.go_on(id, calls)?,
+                }
+                continue;
+            }
             calls += self.count_direct(id);
             let by_itself = match stop {
                 Stop::Signal(libc::SIGSTOP) => false,
@@ -97,7 +111,7 @@ impl Engine {
                 Stop::Signal(libc::SIGTRAP) => self.is_followed(id),
                 _ => true,
             };
-            let was_asked = self.watchdog.stopped(by_itself);
+            let was_asked = self.watchdog.stopped(by_itself).is_some();
             let Some(&stopped) = self.tids.get(&tid) else {
                 self.unborn.insert(tid);
                 continue;
@@ -108,11 +122,11 @@ impl Engine {
             } else {
                 stopped
             };
-            if let Stop::Signal(signal @ (libc::SIGSTOP | libc::SIGTRAP)) = stop
+            if stop == Stop::Signal(libc::SIGTRAP)
                 && stopped == id
-                && let Some(led) = self.spun(id, signal)?
+                && let Some(spin) = self.known_spin(id)?
             {
-                match led {
+                match self.look_at_spin(id, spin)? {
                     Led::Stopped(tid, stop) => seen = Some((tid, stop)),
                     Led::Waits => return Ok(()),
                     Led::On => self.go_on(id, calls)?,
@@ -179,6 +193,7 @@ impl Engine {
                 // What the engine has changed of a call holds only until another thread runs.
                 self.called(id)? && (calls < CALLS || self.threads[&id].after.is_some())
             }
+            Stop::CallEnds if std::mem::take(&mut self.thread(id).in_long_call) => true,
             Stop::CallEnds => {
                 self.call_ended(id)?;
                 // Who takes a signal runs before others.
@@ -195,15 +210,12 @@ impl Engine {
         })
     }
 
-    /// Looks at a thread that the watchdog has stopped, or a breakpoint. None if it is neither.
-    fn spun(&mut self, id: ThreadId, signal: i32) -> Result<Option<Led>, Error> {
-        if signal == libc::SIGSTOP {
-            return self.look_at_silence(id).map(Some);
-        }
-        match self.known_spin(id)? {
-            Some(spin) => self.look_at_spin(id, spin).map(Some),
-            None => Ok(None),
-        }
+    /// Returns whether the engine can single-step an interrupted thread without changing the run.
+    ///
+    /// `interleave` counts each instruction of a followed thread, and a stub for direct calls may be halfway through updating its counters.
+    fn may_inspect(&self, id: ThreadId) -> bool {
+        !self.is_followed(id)
+            && ptrace::getregs(self.threads[&id].tid).is_ok_and(|registers| !is_in_stub(registers.rip))
     }
 
     /// How many calls the thread made without a stop since it went on.
@@ -221,6 +233,7 @@ impl Engine {
     fn go_on(&mut self, id: ThreadId, calls: u32) -> Result<(), Error> {
         let thread = self.thread(id);
         let (tid, signal) = (thread.tid, std::mem::take(&mut thread.signal));
+        thread.in_long_call &= matches!(thread.next, Next::Resume) && thread.after.is_none();
         let answer = match std::mem::replace(&mut thread.next, Next::Resume) {
             Next::Answer(value) => Some(value),
             Next::Interrupted(restart) => {
@@ -237,16 +250,24 @@ impl Engine {
         if !self.processes[&self.threads[&id].process].spins.is_empty() {
             self.watch_spins(id)?;
         }
-        let until = match &self.threads[&id].after {
-            Some(_) => Until::CallEnds,
-            None if self.is_followed(id) => Until::Step,
-            None => Until::Stop,
-        };
         let node = self.threads[&id].node;
         let most = (CALLS - 1).saturating_sub(calls).min(CALLS_AT_ONCE.saturating_sub(self.nodes[node.0].calls));
         self.grant(id, most, self.turn_began + MOMENT);
-        self.watchdog.goes_on(tid);
-        survives(sys::run(tid, until, signal))
+        self.run_thread(id, signal)
+    }
+
+    /// Resumes a thread with this signal, or with none if it is 0.
+    fn run_thread(&mut self, id: ThreadId, signal: i32) -> Result<(), Error> {
+        let thread = &self.threads[&id];
+        let until = if thread.after.is_some() || thread.in_long_call {
+            Until::CallEnds
+        } else if self.is_followed(id) {
+            Until::Step
+        } else {
+            Until::Stop
+        };
+        self.watchdog.goes_on(thread.tid, until != Until::CallEnds);
+        survives(sys::run(thread.tid, until, signal))
     }
 
     /// A signal arrives, or the program read the time stamp counter, which is made to fail.

@@ -1,8 +1,11 @@
-//! What ends a program that never calls the system again, or takes memory without end: a thread that looks now and then.
+//! A background thread that kills programs which exceed their [`Bounds`], and interrupts threads that may be spinning.
+//!
+//! The watchdog works in real time, so an interruption must not change the run. It interrupts a thread only after the thread has used CPU time
+//! without a stop, and never in a system call that a signal could cut short. [`crate::engine::spinning`] decides what happens next.
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::sync::atomic::{AtomicBool, AtomicI32, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicI32, AtomicU64, Ordering};
 use std::sync::mpsc::{self, RecvTimeoutError, Sender};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread::JoinHandle;
@@ -19,6 +22,9 @@ const LOOK: Duration = Duration::from_millis(50);
 
 /// A thread is looked at when it has used the processor for so long without a stop, and then after each doubling.
 const FIRST_LOOK: Duration = Duration::from_millis(20);
+
+/// The doubling ends at this interval of CPU time.
+const MAX_LOOK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// A program may call the system for so many times longer without ever waiting.
 const STEP: u32 = 10;
@@ -42,15 +48,31 @@ struct State {
     steps: AtomicU64,
     /// The process that runs, or 0.
     running: AtomicI32,
-    /// Its thread, from when it goes on until it has stopped.
-    thread: Mutex<Option<Pid>>,
-    /// That thread was asked to stop, so that the engine can look at it.
-    asked: AtomicBool,
-    /// Threads are asked now and then just when they have stopped by themselves, which only a busy machine does otherwise.
+    /// Its thread, from when it is resumed until it has stopped.
+    thread: Mutex<Option<Running>>,
+    /// Interrupts threads just after they have stopped by themselves, which otherwise happens only on a busy machine.
     #[cfg(test)]
-    disturbs: AtomicBool,
+    disturbs: std::sync::atomic::AtomicBool,
     processes: Mutex<BTreeMap<i32, Watched>>,
     verdict: Mutex<Option<(Watched, String)>>,
+}
+
+/// A thread between being resumed and its next stop.
+#[derive(Debug)]
+struct Running {
+    tid: Pid,
+    interruptible: bool,
+    /// How much CPU time the thread had used without a stop when the watchdog interrupted it.
+    interrupted_after: Option<Duration>,
+}
+
+impl Running {
+    fn interrupt(&mut self, silent_for: Duration) {
+        if self.interruptible {
+            self.interrupted_after = Some(silent_for);
+            sys::stop(self.tid);
+        }
+    }
 }
 
 /// A process that is watched.
@@ -68,17 +90,15 @@ impl Watchdog {
             steps: AtomicU64::default(),
             running: AtomicI32::default(),
             thread: Mutex::default(),
-            asked: AtomicBool::default(),
             #[cfg(test)]
-            disturbs: AtomicBool::default(),
+            disturbs: false.into(),
             processes: Mutex::default(),
             verdict: Mutex::default(),
         });
         let (end, ended) = mpsc::channel();
         let watched = state.clone();
         let thread = std::thread::spawn(move || {
-            let used = (Pid::from_raw(0), 0);
-            let mut silence = Silence { stop: (0, Duration::ZERO), step: (0, Duration::ZERO), used, look: FIRST_LOOK };
+            let mut silence = Silence { stop: (0, Duration::ZERO), step: (0, Duration::ZERO), stretch: None };
             let mut effort = Effort { looked: Instant::now(), used: BTreeMap::new() };
             while ended.recv_timeout(LOOK) == Err(RecvTimeoutError::Timeout) {
                 watched.look(&bounds, &mut silence, &mut effort);
@@ -100,29 +120,41 @@ impl Watchdog {
         self.state.running.store(process.as_raw(), Ordering::Relaxed);
     }
 
-    /// A thread goes on.
-    pub(crate) fn goes_on(&self, thread: Pid) {
-        *lock(&self.state.thread) = Some(thread);
+    /// Records that a thread is about to be resumed. Only an `interruptible` thread is interrupted for inspection.
+    pub(crate) fn goes_on(&self, tid: Pid, interruptible: bool) {
+        *lock(&self.state.thread) = Some(Running { tid, interruptible, interrupted_after: None });
     }
 
-    /// It stopped: by itself, or for the engine to look at it. Says whether it was asked to.
-    pub(crate) fn stopped(&self, by_itself: bool) -> bool {
+    /// Records that the thread has stopped. If the watchdog has interrupted it, returns how much CPU time it had used without a stop.
+    pub(crate) fn stopped(&self, by_itself: bool) -> Option<Duration> {
         let mut thread = lock(&self.state.thread);
         #[cfg(test)]
         if by_itself
             && self.state.disturbs.load(Ordering::Relaxed)
             && self.state.stops.load(Ordering::Relaxed).is_multiple_of(3)
         {
-            thread.iter().for_each(|&thread| self.state.ask(thread));
+            thread.iter_mut().for_each(|thread| thread.interrupt(FIRST_LOOK));
         }
         self.state.stops.fetch_add(u64::from(by_itself), Ordering::Relaxed);
-        *thread = None;
-        self.state.asked.swap(false, Ordering::Relaxed)
+        thread.take()?.interrupted_after
     }
 
+    /// Interrupts threads at arbitrary moments until the watchdog is dropped. Runs must not change.
     #[cfg(test)]
     pub(crate) fn disturb(&self) {
         self.state.disturbs.store(true, Ordering::Relaxed);
+        let state = Arc::downgrade(&self.state);
+        std::thread::spawn(move || {
+            while let Some(state) = state.upgrade() {
+                lock(&state.thread).iter_mut().for_each(|thread| thread.interrupt(FIRST_LOOK));
+                std::thread::sleep(Duration::from_micros(500));
+            }
+        });
+    }
+
+    /// Records that the engine has preempted the running thread, which starts a new period for [`Bounds::silence`].
+    pub(crate) fn preempted(&self) {
+        self.state.stops.fetch_add(1, Ordering::Relaxed);
     }
 
     /// All programs wait.
@@ -151,10 +183,18 @@ impl Drop for Watchdog {
 struct Silence {
     stop: (u64, Duration),
     step: (u64, Duration),
-    /// What the thread had used of the processor that runs without a stop, in nanoseconds, when that began.
-    used: (Pid, u64),
-    /// After how much more it is looked at next.
-    look: Duration,
+    stretch: Option<Stretch>,
+}
+
+/// A period in which one thread has run without stopping by itself.
+struct Stretch {
+    tid: Pid,
+    /// The value of [`State::stops`] throughout the period.
+    stops: u64,
+    /// The thread's total CPU time when the watchdog first saw the period.
+    start_ns: u64,
+    /// The CPU time within the period after which the thread is interrupted next.
+    next_look: Duration,
 }
 
 /// How much everybody had worked at the last look. On a busy machine that says more than real time: who gets no processor is not guilty.
@@ -176,23 +216,21 @@ impl Effort {
 }
 
 impl State {
-    fn ask(&self, thread: Pid) {
-        self.asked.store(true, Ordering::Relaxed);
-        sys::stop(thread);
-    }
-
-    /// Stops a thread that is silent for long, so that the engine can look at it. No thread stops or goes on meanwhile: on a busy machine
-    /// that may take long, and one that has just begun a system call must not be disturbed.
+    /// Interrupts a thread that has run for long without a stop, so that the engine can inspect it. The lock keeps the engine from resuming
+    /// any thread meanwhile, which may take long on a busy machine.
     fn show_silent(&self, silence: &mut Silence) {
-        let running = lock(&self.thread);
-        let stopped = self.stops.load(Ordering::Relaxed) != silence.stop.0;
-        let Some(thread) = *running else { return };
-        let used = used_nanoseconds(thread);
-        if stopped || silence.used.0 != thread {
-            (silence.used, silence.look) = ((thread, used), FIRST_LOOK);
-        } else if Duration::from_nanos(used.saturating_sub(silence.used.1)) >= silence.look {
-            silence.look *= 2;
-            self.ask(thread);
+        let mut running = lock(&self.thread);
+        let Some(running) = running.as_mut() else { return };
+        let (tid, stops, used_ns) = (running.tid, self.stops.load(Ordering::Relaxed), used_nanoseconds(running.tid));
+        match &mut silence.stretch {
+            Some(stretch) if (stretch.tid, stretch.stops) == (tid, stops) => {
+                let silent_for = Duration::from_nanos(used_ns.saturating_sub(stretch.start_ns));
+                if silent_for >= stretch.next_look {
+                    stretch.next_look = (stretch.next_look * 2).min(silent_for + MAX_LOOK_INTERVAL);
+                    running.interrupt(silent_for);
+                }
+            }
+            other => *other = Some(Stretch { tid, stops, start_ns: used_ns, next_look: FIRST_LOOK }),
         }
     }
 
@@ -204,7 +242,7 @@ impl State {
         let mut used: BTreeMap<i32, u64> =
             processes.keys().map(|&pid| (pid, sys::processor_nanoseconds(Pid::from_raw(pid)))).collect();
         used.insert(self.engine.as_raw(), used_nanoseconds(self.engine));
-        let is_stuck = !stopped && lock(&self.thread).is_some_and(sleeps);
+        let is_stuck = !stopped && lock(&self.thread).as_ref().is_some_and(|running| sleeps(running.tid));
         let worked = effort.since_last_look(used, is_stuck);
         for (counter, (seen, since)) in [(&self.stops, &mut silence.stop), (&self.steps, &mut silence.step)] {
             let count = counter.load(Ordering::Relaxed);

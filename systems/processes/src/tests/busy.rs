@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use super::linux::ready_to_run;
 use super::{can_trace, installed, live, single};
-use crate::Program;
 use crate::engine::stop;
+use crate::{Bounds, Event, Program};
 
 /// It makes more calls than a turn has, and many of the kind that a signal interrupts.
 const MAKES_THREADS: &str = "
@@ -71,4 +71,43 @@ fn a_loop_that_counts_its_rounds_makes_way_at_the_same_place_in_every_run() {
     for _ in 0..3 {
         assert_eq!(live(1, &Program::new(&program[0]).talks()).printed, "at 199 after some rounds\n");
     }
+}
+
+/// Runs one loop of `long_loops.c`. Returns its output, and whether the engine reported a nondeterministic preemption.
+fn run_loop(name: &str, silence: Duration) -> Option<(String, bool)> {
+    let folder = tempfile::tempdir().unwrap();
+    let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/tests/long_loops.c");
+    let program = ready_to_run(&source, folder.path()).filter(|_| can_trace())?;
+    let (_folder, mut engine, node) = single(1);
+    engine.bounds.silence = silence;
+    engine.start(node, &Program::new(&program[0]).args([name])).unwrap();
+    let mut reported = false;
+    while engine.is_running(node) {
+        reported |= engine.run().unwrap().iter().any(|event| matches!(event, Event::Lacks { .. }));
+        let next = engine.next_timer().unwrap_or(engine.now());
+        engine.advance_to(next);
+    }
+    Some((std::fs::read_to_string(engine.output(node)).unwrap(), reported))
+}
+
+#[test]
+fn a_loop_that_only_another_thread_can_end_makes_way() {
+    for name in ["register counter", "memory counter"] {
+        let Some(outcome) = run_loop(name, Bounds::default().silence) else { return };
+        assert_eq!(outcome, ("stop: 1\n".to_owned(), false), "{name}");
+    }
+}
+
+#[test]
+fn a_computation_is_not_preempted() {
+    for name in ["floating point", "slow bits"] {
+        let Some(outcome) = run_loop(name, Bounds::default().silence) else { return };
+        assert_eq!(outcome, ("stop: 0\n".to_owned(), false), "{name}");
+    }
+}
+
+#[test]
+fn preemption_as_the_last_resort_is_reported() {
+    let Some(outcome) = run_loop("tested counter", Duration::from_millis(200)) else { return };
+    assert_eq!(outcome, ("stop: 1\n".to_owned(), true));
 }

@@ -181,6 +181,11 @@ pub(super) fn zone_near(site: u64) -> Option<u64> {
     zone.filter(|zone| !(*zone..zone + ZONE_BYTES).contains(&site))
 }
 
+/// Returns whether an instruction address lies in a zone of stubs.
+pub(crate) fn is_in_stub(address: u64) -> bool {
+    ZONES.into_iter().any(|zone| (zone..zone + ZONE_BYTES).contains(&address))
+}
+
 /// A jump that stands at `from`.
 fn jump(from: u64, to: u64) -> [u8; JUMP_BYTES] {
     let [a, b, c, d] = (to.wrapping_sub(from + JUMP_BYTES as u64) as u32).to_le_bytes();

@@ -18,10 +18,10 @@ use crate::engine::Engine;
 use crate::engine::calls::{Call, Fault};
 use crate::engine::connections::{Connection, State};
 use crate::engine::descriptors::{Descriptor, Kind};
-pub(crate) use crate::engine::direct::code::allowed;
 use crate::engine::direct::code::{
     JUMP_BYTES, NEAR, Purpose, SITE_BYTES, STUBS, Stub, ZONE_BYTES, has_branch, zone_near,
 };
+pub(crate) use crate::engine::direct::code::{allowed, is_in_stub};
 use crate::engine::memory::Memory;
 use crate::engine::poll::FREE_LOOKS;
 use crate::engine::processor::Registers;

@@ -148,7 +148,7 @@ impl Engine {
     }
 
     /// A program asks for what no node has. The caller learns it once.
-    fn lacks(&mut self, node: NodeId, what: &'static str) {
+    pub(crate) fn lacks(&mut self, node: NodeId, what: &'static str) {
         let known = &mut self.nodes[node.0].lacks;
         if !known.contains(&what) {
             known.push(what);

@@ -4,14 +4,19 @@ use std::path::Path;
 
 use super::linux::ready_to_run;
 use super::{can_trace, single};
-use crate::{Event, Program};
+use crate::{Engine, Event, Program};
 
 /// The most draws that a race may need.
 const DRAWS: u64 = 20;
 
 /// What the program prints when its threads run in the order of this draw.
 fn printed(program: &Program, draw: Option<u64>) -> String {
+    printed_after(|_| (), program, draw)
+}
+
+fn printed_after(prepare: impl FnOnce(&Engine), program: &Program, draw: Option<u64>) -> String {
     let (_folder, mut engine, node) = single(1);
+    prepare(&engine);
     engine.interleave(node, draw).unwrap();
     engine.start(node, program).unwrap();
     let mut printed = Vec::new();
@@ -69,6 +74,18 @@ fn no_child_dies_of_a_breakpoint_of_its_parent() {
 #[test]
 fn no_breakpoint_changes_what_a_program_computes() {
     is_always_right("misleading.c");
+}
+
+#[test]
+fn the_watchdog_does_not_change_where_threads_are_held_up() {
+    let folder = tempfile::tempdir().unwrap();
+    let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/tests/interleave/slow_calls.c");
+    let Some(program) = ready_to_run(&source, folder.path()).filter(|_| can_trace()) else { return };
+    let program = Program::new(&program[0]).talks();
+    for draw in 0..4 {
+        let disturbed = printed_after(|engine| engine.watchdog.disturb(), &program, Some(draw));
+        assert_eq!(disturbed, printed(&program, Some(draw)), "draw {draw}");
+    }
 }
 
 fn is_always_right(source: &str) {
