@@ -32,8 +32,16 @@ pub(crate) fn handle_user(_: &mut Engine, call: &Call) -> Result<Action, Fault> 
         }
         // An ordinary user may become only who they are.
         S::setgroups | S::capset => Err(Errno::EPERM.into()),
-        _ if [USER, u32::MAX].contains(&(call.args[0] as u32)) => Ok(Action::Answer(0)),
-        _ => Err(Errno::EPERM.into()),
+        _ => {
+            let count = match call.number {
+                S::setresuid | S::setresgid => 3,
+                S::setreuid | S::setregid => 2,
+                _ => 1,
+            };
+            // -1 leaves an id unchanged.
+            let is_allowed = call.args[..count].iter().all(|&id| [USER, u32::MAX].contains(&(id as u32)));
+            if is_allowed { Ok(Action::Answer(0)) } else { Err(Errno::EPERM.into()) }
+        }
     }
 }
 
