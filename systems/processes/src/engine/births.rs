@@ -93,8 +93,7 @@ impl Engine {
         known.sites = Sites::default();
         known.name = OnceCell::new();
         known.spins.clear();
-        known.timers.retain(|&number, _| crate::engine::timers::ALARMS.contains(&number));
-        known.signal_descriptors.clear();
+        known.timers.retain(|number, _| !(0..crate::engine::timers::DESCRIPTORS).contains(number));
         if let Ok(program) = fs::read_link(format!("/proc/{tid}/exe")) {
             self.sources.insert(program.clone());
             known.program = program.file_name().unwrap_or_default().to_string_lossy().into_owned();
@@ -107,6 +106,7 @@ impl Engine {
         {
             survives(sys::run(tid, Until::CallEnds, 0))?;
         }
+        self.release_event_files_after_exec(process);
         self.prepare(id)?;
         self.give_back(process);
         Ok(())
@@ -168,6 +168,7 @@ impl Engine {
     }
 
     fn process_ended(&mut self, id: ProcessId, exit: Exit) {
+        self.release_event_files(id, |_| true);
         let Some(process) = self.processes.remove(&id) else { return };
         self.watchdog.forget(process.pid);
         let node = &mut self.nodes[process.node.0];

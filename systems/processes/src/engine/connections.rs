@@ -17,7 +17,6 @@ use crate::engine::Engine;
 use crate::engine::calls::Call;
 use crate::engine::sockets::loopback::Loopback;
 use crate::engine::sockets::ports::{Role, Socket};
-use crate::engine::tasks::ThreadId;
 use crate::error::Error;
 use crate::event::{End, Event};
 use crate::program::NodeId;
@@ -36,6 +35,8 @@ pub(crate) struct Sockets {
     pub(crate) by_inode: BTreeMap<u64, Socket>,
     /// How long reading from a socket waits, where its program says so.
     pub(crate) patience: BTreeMap<u64, Duration>,
+    /// `SO_SNDTIMEO` of Unix sockets, which are not in `by_inode`.
+    pub(crate) send_timeouts: BTreeMap<u64, Duration>,
     /// The connections that nobody has accepted yet, by the inode of the listener.
     pub(crate) arriving: BTreeMap<u64, VecDeque<End>>,
     pub(crate) ends: BTreeMap<End, Connection>,
@@ -45,8 +46,6 @@ pub(crate) struct Sockets {
     pub(crate) clogged: BTreeSet<End>,
     /// What is on its way within nodes.
     pub(crate) loopback: Loopback,
-    /// What threads have sent or received of a call that goes on.
-    pub(crate) partial: BTreeMap<ThreadId, usize>,
     /// Sockets whose messages have borders, by the numbers of the engine's ends.
     pub(crate) inboxes: BTreeMap<End, u64>,
     /// The call of a thread that looks what has arrived, and stands at its entry.
@@ -109,12 +108,12 @@ impl Sockets {
             watches_more: false,
             by_inode: BTreeMap::new(),
             patience: BTreeMap::new(),
+            send_timeouts: BTreeMap::new(),
             arriving: BTreeMap::new(),
             ends: BTreeMap::new(),
             broken: BTreeSet::new(),
             clogged: BTreeSet::new(),
             loopback: Loopback::default(),
-            partial: BTreeMap::new(),
             inboxes: BTreeMap::new(),
             caller: None,
             off: BTreeSet::new(),
@@ -251,6 +250,7 @@ impl Sockets {
         self.ends.retain(|_, connection| connection.ours.is_some() || open.contains(&connection.inode));
         self.clogged.retain(|end| self.ends.contains_key(end));
         self.patience.retain(|inode, _| open.contains(inode));
+        self.send_timeouts.retain(|inode, _| open.contains(inode));
     }
 
     pub(crate) fn forget(&mut self, end: End) {

@@ -101,10 +101,11 @@ impl Engine {
     fn find_takers(&mut self, process: ProcessId) {
         let threads: Vec<ThreadId> =
             self.threads.iter().filter(|(_, thread)| thread.process == process).map(|(&id, _)| id).collect();
-        let mut found = 0;
+        let (mut found, mut pending) = (0, 0);
         for id in threads {
             let thread = &self.threads[&id];
             let Some(signals) = Signals::of(thread.tid) else { continue };
+            pending |= signals.pending();
             let open = thread.awaited | signals.acting() & !thread.mask.unwrap_or(signals.blocked);
             let takes = (signals.own | signals.shared & !found) & open;
             if takes != 0 {
@@ -113,16 +114,21 @@ impl Engine {
                 self.first.push_back(id);
             }
         }
+        self.processes.entry(process).and_modify(|process| process.has_pending_signal = pending != 0);
     }
 
     /// Ends the wait of a thread that takes these signals.
     fn interrupt(&mut self, id: ThreadId, takes: u64) {
-        let thread = &self.threads[&id];
+        let thread = self.thread(id);
+        thread.has_signal = true;
         let next = match thread.wait {
             // A disk finishes what it has begun.
             None | Some(Wait::Borrower(_) | Wait::Disk) => return,
             // It is at no call.
             Some(Wait::Spin | Wait::Retry) => Next::Resume,
+            _ if thread.partial.is_some() => {
+                Next::Answer(thread.partial.take().map_or(0, |partial| partial.done as i64))
+            }
             Some(Wait::HeldBack) => Next::Interrupted(ERESTARTNOINTR),
             // sigtimedwait
             Some(Wait::Signal) if thread.awaited & takes != 0 => Next::HandleAgain,

@@ -15,7 +15,7 @@ use nix::errno::Errno;
 use nix::fcntl::{FcntlArg, fcntl};
 use nix::libc;
 use nix::sys::socket::{ControlMessageOwned, MsgFlags, recvmsg};
-use nix::unistd::{Whence, lseek};
+use nix::unistd::{Pid, Whence, lseek};
 
 use crate::engine::Engine;
 use crate::engine::calls::{Call, Fault};
@@ -29,6 +29,8 @@ pub(crate) struct Descriptor {
     pub(crate) inode: u64,
     /// Reading and writing never wait.
     pub(crate) nonblocking: bool,
+    /// The kernel's id of an eventfd. All eventfds share one inode.
+    pub(crate) event_id: Option<u32>,
     pub(crate) copy: Option<Rc<OwnedFd>>,
     /// How often the program wrote to it, if it is a file.
     pub(crate) writes: u32,
@@ -99,8 +101,10 @@ impl Engine {
             _ => Kind::Other,
         };
         let waits = matches!(kind, Kind::Socket | Kind::Pipe | Kind::Other);
-        let nonblocking = !waits || information(call, number, None)?.flags & libc::O_NONBLOCK != 0;
-        let descriptor = Descriptor { kind, inode, nonblocking, copy: None, writes: 0, direct: false };
+        let information = waits.then(|| information(call, number, None)).transpose()?;
+        let nonblocking = information.as_ref().is_none_or(|information| information.flags & libc::O_NONBLOCK != 0);
+        let event_id = information.and_then(|information| information.event_id);
+        let descriptor = Descriptor { kind, inode, nonblocking, event_id, copy: None, writes: 0, direct: false };
         self.process(call).descriptors.insert(number, descriptor.clone());
         Ok(descriptor)
     }
@@ -192,16 +196,26 @@ impl Engine {
 pub(crate) struct Information {
     pub(crate) flags: i32,
     pub(crate) position: u64,
+    pub(crate) event_id: Option<u32>,
 }
 
 /// What the kernel tells of a descriptor: a copy of it spares the way through `/proc`.
 pub(crate) fn information(call: &Call, number: i32, copy: Option<&OwnedFd>) -> Result<Information, Errno> {
     if let Some(copy) = copy {
         let position = lseek(copy, 0, Whence::SeekCur).map_or(0, |position| position as u64);
-        return Ok(Information { flags: fcntl(copy, FcntlArg::F_GETFL)?, position });
+        return Ok(Information { flags: fcntl(copy, FcntlArg::F_GETFL)?, position, event_id: None });
     }
-    let text = fs::read_to_string(format!("/proc/{}/fdinfo/{number}", call.tid)).map_err(|_| Errno::EBADF)?;
+    read_fdinfo(call.tid, number)
+}
+
+/// Reads `/proc/<tid>/fdinfo/<number>`.
+pub(crate) fn read_fdinfo(tid: Pid, number: i32) -> Result<Information, Errno> {
+    let text = fs::read_to_string(format!("/proc/{tid}/fdinfo/{number}")).map_err(|_| Errno::EBADF)?;
     let field = |name| text.lines().find_map(|line| line.strip_prefix(name)).unwrap_or_default().trim();
     let flags = i32::from_str_radix(field("flags:"), 8).unwrap_or_default();
-    Ok(Information { flags, position: field("pos:").parse().unwrap_or_default() })
+    Ok(Information {
+        flags,
+        position: field("pos:").parse().unwrap_or_default(),
+        event_id: field("eventfd-id:").parse().ok(),
+    })
 }

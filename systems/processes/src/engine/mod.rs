@@ -3,10 +3,11 @@
 //! | part | file |
 //! |---|---|
 //! | threads in another order, held up at drawn places | `interleave`, `breakpoints`, `program_code`, `instructions` |
-//! | who runs, one thread's turn with its system calls, and threads that wait by spinning | `scheduler`, `turn`, `entry`, `spinning`, `endless_loops` |
+//! | who runs, one thread's turn with its system calls, and threads that wait by spinning | `scheduler`, `turn`, `entry`, `approval`, `spinning`, `endless_loops` |
 //! | what becomes of each system call | the table in `routes`, and one file for each family |
 //! | calls that need no stop | `direct` |
-//! | clocks, sleep, alarms | `clock`, `time`, `timers` |
+//! | reading, writing and waiting for descriptors | `transfer`, `partial`, `poll` |
+//! | clocks, sleep, alarms | `clock`, `time`, `timers`, `event_files` |
 //! | futexes, and mutexes that know their owner | `futex`, `owners` |
 //! | random numbers | `random` |
 //! | TCP | `sockets`, `connections`, `opening`, `sending`, `reset` |
@@ -21,6 +22,7 @@
 //! | what depends on the processor | `processor` |
 //! | every `unsafe` | `sys` |
 
+mod approval;
 mod births;
 mod breakpoints;
 mod calls;
@@ -35,6 +37,7 @@ mod direct;
 mod disk;
 mod endless_loops;
 mod entry;
+mod event_files;
 mod faults;
 mod files;
 mod filters;
@@ -49,6 +52,7 @@ mod node;
 mod opening;
 mod output;
 mod owners;
+mod partial;
 mod paths;
 mod placement;
 mod poll;

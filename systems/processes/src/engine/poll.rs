@@ -40,7 +40,7 @@ impl Engine {
         let thread = self.thread(call.thread);
         if ready {
             thread.empty_looks = thread.empty_looks.min(FREE_LOOKS - FREE_AFTER_INPUT);
-            return self.count_down(call, timeout);
+            return self.count_down(call, timeout, watched);
         }
         let timeout = if timeout == Some(Duration::ZERO) {
             match look(thread) {
@@ -52,14 +52,24 @@ impl Engine {
             timeout
         };
         thread.mask = mask;
+        if mask.is_some() && self.process(call).has_pending_signal {
+            // The mask may unblock the signal, which then ends the wait at once.
+            self.signalled.insert(call.process);
+        }
         Ok(Action::Wait(Wait::Ready(Rc::new(watched)), timeout.map(|timeout| self.deadline(call, timeout))))
     }
 
     /// Something is ready. `select` and the call that the C library makes for it say how much is left of their time, which the kernel would
     /// say in real time.
-    fn count_down(&mut self, call: &Call, timeout: Option<Duration>) -> Result<Action, Fault> {
+    fn count_down(&mut self, call: &Call, timeout: Option<Duration>, watched: Vec<Watched>) -> Result<Action, Fault> {
         let counts = matches!(call.number, S::select | S::pselect6);
-        let Some(timeout) = timeout.filter(|_| counts) else { return Ok(Action::Kernel) };
+        let Some(timeout) = timeout.filter(|_| counts) else {
+            return Ok(if timeout == Some(Duration::ZERO) {
+                Action::Kernel
+            } else {
+                self.approve_ready(call, watched)
+            });
+        };
         let waited_until = self.threads[&call.thread].waited_until;
         let left = waited_until.map_or(timeout, |until| until.saturating_sub(self.now).min(timeout));
         let write = if call.number == S::select { Memory::write_timeval } else { Memory::write_timespec };
@@ -177,8 +187,8 @@ pub(crate) fn are_ready(watched: &[&Watched]) -> Vec<bool> {
 impl Engine {
     /// What a call answers that waited for a descriptor until its time was over.
     pub(crate) fn nothing_came(&mut self, id: ThreadId) -> i64 {
-        match self.sockets.partial.remove(&id) {
-            Some(done) => done as i64,
+        match self.thread(id).partial.take() {
+            Some(partial) => partial.done as i64,
             None => nothing_found(&self.threads[&id]).map_or_else(|error| -(error as i64), |()| 0),
         }
     }

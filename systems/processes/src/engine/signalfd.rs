@@ -7,6 +7,7 @@ use syscalls::Sysno as S;
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, Fault};
 use crate::engine::delivery::Signals;
+use crate::engine::event_files::{EventFile, drain};
 use crate::engine::processor::PAGE;
 use crate::engine::siginfo::Siginfo;
 use crate::engine::tasks::ProcessId;
@@ -17,27 +18,27 @@ const INFORMATION: usize = 128;
 impl Engine {
     pub(crate) fn signal_descriptor(&mut self, call: &Call) -> Result<Action, Fault> {
         let mask = call.memory().word(call.args[1])?;
-        let mut number = i64::from(call.int(0));
-        if number < 0 {
+        let mut number = call.int(0);
+        if number == -1 {
             let flags = if call.number == S::signalfd4 { call.args[3] } else { 0 };
-            number = self.call_first(call, S::eventfd2.id() as u64, [0, flags, 0, 0, 0, 0])?;
+            number = self.create_event_file(call, flags, Some(mask))?;
+        } else {
+            self.descriptor(call, number)?;
+            let found = self.find_event_file(call, number).filter(|(.., file)| file.signals.is_some());
+            let (process, home, mut file) = found.ok_or(Errno::EINVAL)?;
+            file.signals = Some(mask);
+            let home = if process == call.process { home } else { number };
+            self.process(call).event_files.insert(home, file);
         }
-        if number >= 0 {
-            self.copy(call, number as i32)?;
-            self.process(call).signal_descriptors.insert(number as i32, mask);
-            self.signalled.insert(call.process);
-        }
-        Ok(Action::Answer(number))
+        self.signalled.insert(call.process);
+        Ok(Action::Answer(i64::from(number)))
     }
 
     /// Makes the descriptors of a process ready whose signals are pending.
     pub(crate) fn ring_signal_descriptors(&mut self, id: ProcessId) {
         let process = &self.processes[&id];
-        for (number, &mask) in &process.signal_descriptors {
-            let copy = process.descriptors.get(number).and_then(|known| known.copy.as_ref());
-            if let Some(copy) = copy
-                && pending_in(process.pid, mask)
-            {
+        for EventFile { copy, signals, .. } in process.event_files.values() {
+            if signals.is_some_and(|mask| pending_in(process.pid, mask)) {
                 // It is ready already when this fails.
                 let _ = nix::unistd::write(copy, &1_u64.to_le_bytes());
                 self.nodes[process.node.0].may_be_ready = true;
@@ -49,6 +50,8 @@ impl Engine {
     pub(crate) fn read_signal(&mut self, call: &Call, mask: u64) -> Result<Action, Fault> {
         let copy = self.copy(call, call.int(0))?;
         if !pending_in(call.tid, mask) {
+            // The signal that made the descriptor ready may have been taken in another way.
+            drain(&copy)?;
             let nonblocking = self.descriptor(call, call.int(0))?.nonblocking;
             return if nonblocking { Err(Errno::EAGAIN.into()) } else { self.wait_for_input(call) };
         }
@@ -65,12 +68,7 @@ impl Engine {
         let info = self.translate(call.process, Siginfo(call.memory().read(note + 24)?));
         call.memory().write(call.args[1], &info.for_descriptor())?;
         if !pending_in(call.tid, mask) {
-            let mut count = [0; 8];
-            crate::engine::transfer::set_nonblocking(&copy, true)?;
-            // It may be empty, when the signal came since the last look.
-            let _ = nix::unistd::read(&copy, &mut count);
-            let nonblocking = self.descriptor(call, call.int(0))?.nonblocking;
-            crate::engine::transfer::set_nonblocking(&copy, nonblocking)?;
+            drain(&copy)?;
         }
         Ok(Action::Answer(INFORMATION as i64))
     }

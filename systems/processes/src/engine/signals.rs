@@ -180,8 +180,15 @@ impl Engine {
             Some(index) => Some(self.postponed.remove(index).1),
             None => sys::siginfo(tid).ok().map(|info| self.translate(process, info)),
         };
-        if Signals::of(tid).is_some_and(|signals| signals.kills(signal)) {
+        let signals = Signals::of(tid);
+        if signals.is_some_and(|signals| signals.kills(signal)) {
             self.leave_all_mutexes(process);
+        }
+        if signals.is_some_and(|signals| signals.caught & bit(signal) != 0)
+            && let Some(partial) = self.thread(id).partial.take()
+        {
+            // The thread was about to continue a long write. As on Linux, the write returns before the handler runs.
+            crate::engine::turn::survives(ptrace::setregs(tid, processor::ended(&entry, partial.done as i64)))?;
         }
         if let Some(info) = info {
             crate::engine::turn::survives(sys::set_siginfo(tid, &info))?;

@@ -5,12 +5,12 @@ use nix::libc;
 use syscalls::Sysno as S;
 
 use crate::engine::Engine;
+use crate::engine::approval::Approval;
 use crate::engine::calls::{Action, Call, Fault};
-use crate::engine::descriptors::{Descriptor, Kind};
+use crate::engine::descriptors::{Descriptor, Kind, read_fdinfo};
 use crate::engine::processor::{self, Registers};
 use crate::engine::sys::{FOLDER_FD, LINE_FD};
 use crate::engine::tasks::{After, Wait};
-use crate::engine::timers::DESCRIPTORS;
 
 impl Engine {
     pub(crate) fn handle_descriptor(&mut self, call: &Call) -> Result<Action, Fault> {
@@ -20,17 +20,11 @@ impl Engine {
                 self.forget_descriptor(call, first as i32)?;
                 Ok(Action::Kernel)
             }
-            S::close_range => {
-                // The engine's own stay open, and what is above them does too.
-                self.process(call).descriptors.retain(|&number, _| (number as u64) < first || number as u64 > second);
-                if first >= FOLDER_FD as u64 {
-                    return Ok(Action::Answer(0));
-                }
-                let last = second.min(FOLDER_FD as u64 - 1);
-                Ok(Action::Then(call.with(|args| args[1] = last), After::Restore))
-            }
+            S::close_range => self.close_range(call),
             S::dup2 | S::dup3 => {
-                if first != second {
+                // A call that fails leaves its target open.
+                let is_event_file = self.process(call).event_files.contains_key(&call.int(1));
+                if call.int(0) != call.int(1) && !(is_event_file && self.descriptor(call, call.int(0)).is_err()) {
                     self.forget_descriptor(call, second as i32)?;
                 }
                 Ok(Action::Kernel)
@@ -52,37 +46,66 @@ impl Engine {
         if (FOLDER_FD..=LINE_FD).contains(&number) {
             return Err(Errno::EBADF);
         }
-        let process = self.process(call);
-        process.descriptors.remove(&number);
-        process.timers.remove(&(DESCRIPTORS + number));
-        process.signal_descriptors.remove(&number);
+        self.process(call).descriptors.remove(&number);
+        self.release_event_files(call.process, |closed| closed == number);
+        self.thread(call.thread).approval = Some(Approval::Closes(number));
         Ok(())
     }
 
-    /// The flag belongs to the file or socket, of which other descriptors may be copies.
-    fn set_nonblocking(&mut self, call: &Call, number: i32, on: bool) -> Result<(), Errno> {
-        let Descriptor { kind, inode, .. } = self.descriptor(call, number)?;
-        // All event descriptors and the like have one inode.
-        let shares = |known: &Descriptor| known.inode == inode && matches!(kind, Kind::Socket | Kind::Pipe);
-        for process in self.processes.values_mut().filter(|process| process.node == call.node) {
-            for known in process.descriptors.values_mut().filter(|known| shares(known)) {
+    /// Closes a range of descriptors, or marks them close-on-exec, except for the engine's own.
+    fn close_range(&mut self, call: &Call) -> Result<Action, Fault> {
+        let [first, last, flags] = [0, 1, 2].map(|argument| call.args[argument] as u32);
+        if first > last || flags & !(libc::CLOSE_RANGE_UNSHARE | libc::CLOSE_RANGE_CLOEXEC) != 0 {
+            return Err(Errno::EINVAL.into());
+        }
+        let (below, above) = (last.min(FOLDER_FD as u32 - 1), first.max(LINE_FD as u32 + 1));
+        if above <= last {
+            let args = [above, last, flags, 0, 0, 0].map(u64::from);
+            if let error @ ..0 = self.call_first(call, S::close_range.id() as u64, args)? {
+                return Ok(Action::Answer(error));
+            }
+        }
+        if flags & libc::CLOSE_RANGE_CLOEXEC == 0 {
+            let is_closed = |number: i32| (first..=last).contains(&(number as u32));
+            self.process(call).descriptors.retain(|&number, _| !is_closed(number));
+            self.release_event_files(call.process, is_closed);
+        }
+        if first > below {
+            return Ok(Action::Answer(0));
+        }
+        Ok(Action::Then(call.with(|args| args[1] = u64::from(below)), After::Restore))
+    }
+
+    /// Handles a call that sets or clears `O_NONBLOCK`. The flag belongs to the open file, which other descriptors may share.
+    fn set_nonblocking(&mut self, call: &Call, on: bool) -> Result<Action, Fault> {
+        let Descriptor { kind, inode, event_id, nonblocking, .. } = self.descriptor(call, call.int(0))?;
+        if nonblocking == on || matches!(kind, Kind::File | Kind::Random | Kind::Output) {
+            return Ok(Action::Kernel);
+        }
+        let mut related = Vec::new();
+        for (&id, process) in self.processes.iter().filter(|(_, process)| process.node == call.node) {
+            let is_related = |known: &Descriptor| (known.kind, known.inode, known.event_id) == (kind, inode, event_id);
+            related.extend(process.descriptors.iter().filter(|(_, known)| is_related(known)).map(|(&fd, _)| (id, fd)));
+        }
+        // A socket has one open file. Other inodes may have several, such as the two ends of a pipe, and then only the kernel knows which
+        // descriptors the call affects.
+        let asks_kernel = kind != Kind::Socket && related.len() > 1;
+        let result = asks_kernel.then(|| self.call_first(call, call.number.id() as u64, call.args)).transpose()?;
+        for (id, number) in related {
+            let process = self.processes.get_mut(&id).expect("no process has run since it was listed");
+            let tid = if id == call.process { call.tid } else { process.pid };
+            let flags = asks_kernel.then(|| read_fdinfo(tid, number).ok()).flatten().map(|found| found.flags);
+            let on = flags.map_or(on, |flags| flags & libc::O_NONBLOCK != 0);
+            if let Some(known) = process.descriptors.get_mut(&number).filter(|known| known.nonblocking != on) {
                 (known.nonblocking, known.direct) = (on, known.direct && on);
             }
         }
-        if let Some(known) = self.process(call).descriptors.get_mut(&number) {
-            known.nonblocking = on || matches!(kind, Kind::File | Kind::Random | Kind::Output);
-            known.direct &= known.nonblocking;
-        }
-        Ok(())
+        Ok(result.map_or(Action::Kernel, Action::Answer))
     }
 
     fn handle_fcntl(&mut self, call: &Call) -> Result<Action, Fault> {
         match call.int(1) {
-            libc::F_SETFL => {
-                let on = call.int(2) & libc::O_NONBLOCK != 0;
-                self.set_nonblocking(call, call.int(0), on)?;
-                Ok(Action::Kernel)
-            }
+            libc::F_SETFL => self.set_nonblocking(call, call.int(2) & libc::O_NONBLOCK != 0),
             libc::F_SETLKW | F_OFD_SETLKW => {
                 let now = if call.int(1) == libc::F_SETLKW { libc::F_SETLK } else { F_OFD_SETLKW - 1 };
                 Ok(Action::Then(call.with(|args| args[1] = now as u64), After::Lock))
@@ -109,11 +132,7 @@ impl Engine {
     fn handle_ioctl(&mut self, call: &Call) -> Result<Action, Fault> {
         let request = call.args[1] as u32;
         match u64::from(request) {
-            libc::FIONBIO => {
-                let on = call.memory().half(call.args[2])? != 0;
-                self.set_nonblocking(call, call.int(0), on)?;
-                Ok(Action::Kernel)
-            }
+            libc::FIONBIO => self.set_nonblocking(call, call.memory().half(call.args[2])? != 0),
             libc::FIOASYNC
             | libc::FIOCLEX
             | libc::FIONCLEX
@@ -140,8 +159,15 @@ impl Engine {
             After::Accept { listener, room } => self.accepted(call, listener, room, result)?,
             After::MadeUp { inode } => {
                 if let Ok(number @ 0..) = i32::try_from(result) {
-                    let known =
-                        Descriptor { kind: Kind::File, inode, nonblocking: true, copy: None, writes: 0, direct: true };
+                    let known = Descriptor {
+                        kind: Kind::File,
+                        inode,
+                        nonblocking: true,
+                        event_id: None,
+                        copy: None,
+                        writes: 0,
+                        direct: true,
+                    };
                     self.process(call).descriptors.insert(number, known);
                 }
                 result

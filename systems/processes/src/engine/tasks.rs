@@ -11,10 +11,13 @@ use nix::poll::PollFlags;
 use nix::unistd::Pid;
 
 use crate::engine::Engine;
+use crate::engine::approval::Approval;
 use crate::engine::calls::{Call, Fault};
 use crate::engine::descriptors::Descriptors;
 use crate::engine::direct::Sites;
+use crate::engine::event_files::EventFile;
 use crate::engine::filters::Filters;
+use crate::engine::partial::Partial;
 use crate::engine::processor::Registers;
 use crate::engine::seccomp::Changed;
 use crate::engine::siginfo::Siginfo;
@@ -53,6 +56,10 @@ pub(crate) struct Thread {
     pub(crate) next: Next,
     /// What is to be done at the end of the system call that it is in.
     pub(crate) after: Option<After>,
+    /// Why the kernel may execute the call at which the thread is stopped. Cleared when the thread is resumed.
+    pub(crate) approval: Option<Approval>,
+    /// A signal arrived while the thread was runnable. If the thread starts to wait instead of running, the signal must end that wait.
+    pub(crate) has_signal: bool,
     /// The kernel executes a call that the watchdog's signal could cut short, so the watchdog waits for the end of the call.
     pub(crate) in_long_call: bool,
     /// The signal that it gets when it runs on.
@@ -65,8 +72,8 @@ pub(crate) struct Thread {
     pub(crate) restart: Option<i64>,
     /// It has waited for a sync, which is over.
     pub(crate) synced: bool,
-    /// The first call of a long write, and how many bytes are written.
-    pub(crate) partial: Option<(Registers, u64)>,
+    /// The progress of a blocking transfer that takes several steps.
+    pub(crate) partial: Option<Partial>,
     /// The filter of system calls that it is setting.
     pub(crate) filter: Option<Changed>,
     /// Where it waits by spinning.
@@ -177,6 +184,8 @@ pub(crate) struct Process {
     pub(crate) filters: Filters,
     /// A signal has stopped it.
     pub(crate) stopped: bool,
+    /// A signal was pending when the engine last looked for threads to take it.
+    pub(crate) has_pending_signal: bool,
     /// It gets no signal when a child is stopped or goes on: `SA_NOCLDSTOP`.
     pub(crate) ignores_stops: bool,
     /// What its parent was not told yet, while it lives.
@@ -191,8 +200,8 @@ pub(crate) struct Process {
     pub(crate) timers: BTreeMap<i32, Timer>,
     /// Where its threads wait by spinning.
     pub(crate) spins: Vec<Spin>,
-    /// Descriptors on which it gets signals, with the signals of each.
-    pub(crate) signal_descriptors: BTreeMap<i32, u64>,
+    /// The timerfds and signalfds that have their home in this process, by descriptor.
+    pub(crate) event_files: BTreeMap<i32, EventFile>,
     /// What the kernel calls its first thread, once somebody has asked.
     pub(crate) name: OnceCell<String>,
     /// The file name of its program.
@@ -237,6 +246,7 @@ impl Process {
             hardening: Hardening::default(),
             filters: Filters::new(),
             stopped: false,
+            has_pending_signal: false,
             ignores_stops: false,
             news: None,
             ended_children: BTreeMap::new(),
@@ -245,7 +255,7 @@ impl Process {
             sites: Sites::default(),
             timers: BTreeMap::new(),
             spins: Vec::new(),
-            signal_descriptors: BTreeMap::new(),
+            event_files: BTreeMap::new(),
             name: OnceCell::new(),
             program,
             used: Duration::ZERO,
@@ -255,6 +265,8 @@ impl Process {
 
     /// A child that this one makes.
     pub(crate) fn child(&self, id: ProcessId, pid: Pid, number: i32, began: Duration) -> Process {
+        // A signalfd reports the signals of the process that reads it. A timerfd is shared with the parent.
+        let signalfds = self.event_files.iter().filter(|(_, file)| file.signals.is_some());
         Process {
             parent: Some(id),
             group: self.group,
@@ -262,7 +274,7 @@ impl Process {
             hardening: self.hardening,
             filters: self.filters.clone(),
             ignores_stops: self.ignores_stops,
-            signal_descriptors: self.signal_descriptors.clone(),
+            event_files: signalfds.map(|(&number, file)| (number, file.clone())).collect(),
             sites: self.sites.clone(),
             ..Process::new(pid, number, self.node, began, self.program.clone())
         }
@@ -283,6 +295,8 @@ impl Thread {
             entry,
             next: Next::Resume,
             after: None,
+            approval: None,
+            has_signal: false,
             in_long_call: false,
             signal: 0,
             mask: None,

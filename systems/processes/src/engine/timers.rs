@@ -5,17 +5,16 @@ use std::time::Duration;
 
 use nix::errno::Errno;
 use nix::libc;
-use nix::poll::PollFlags;
 use syscalls::Sysno as S;
 
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, Fault};
 use crate::engine::clock::is_wall;
+use crate::engine::event_files::{EventFile, drain};
 use crate::engine::memory::Memory;
-use crate::engine::poll::is_ready;
 use crate::engine::siginfo::Siginfo;
 use crate::engine::sys;
-use crate::engine::tasks::{ProcessId, Watched};
+use crate::engine::tasks::ProcessId;
 use crate::engine::time::LATE;
 use crate::program::NodeId;
 
@@ -57,7 +56,7 @@ impl Timer {
 
 impl Engine {
     pub(crate) fn handle_timer(&mut self, call: &Call) -> Result<Action, Fault> {
-        let [first, second, third, ..] = call.args;
+        let [first, second, ..] = call.args;
         match call.number {
             S::alarm => {
                 let left = self.left(call, ALARM);
@@ -79,31 +78,31 @@ impl Engine {
             S::timer_settime => self.set(call, first as i32),
             S::timerfd_create => {
                 // An event descriptor, whose count the engine raises when the timer rings.
-                let number = self.call_first(call, S::eventfd2.id() as u64, [0, second, 0, 0, 0, 0])?;
-                if number >= 0 {
-                    let timer = Timer { clock: first as i32, ..Timer::default() };
-                    self.process(call).timers.insert(DESCRIPTORS + number as i32, timer);
-                }
-                Ok(Action::Answer(number))
+                let number = self.create_event_file(call, second, None)?;
+                let timer = Timer { clock: first as i32, ..Timer::default() };
+                self.process(call).timers.insert(DESCRIPTORS + number, timer);
+                Ok(Action::Answer(i64::from(number)))
             }
-            S::timerfd_gettime => self.tell(call, DESCRIPTORS + first as i32, second, Memory::write_timespec),
-            // timerfd_settime
-            _ => {
-                let number = DESCRIPTORS + first as i32;
-                if !self.process(call).timers.contains_key(&number) {
-                    return Err(Errno::EINVAL.into());
-                }
-                let copy = self.copy(call, call.int(0))?;
-                // Rings that nobody has read are gone.
-                if is_ready(&[Watched { copy: copy.clone(), events: PollFlags::POLLIN }]) {
-                    nix::unistd::read(&*copy, &mut [0; 8])?;
-                }
-                let answer = self.set(call, number)?;
-                let timer = self.process(call).timers.get_mut(&number).ok_or(Errno::EINVAL)?;
-                (timer.cancels, timer.cancelled) = (third != 0 && second & 3 == 3 && is_wall(timer.clock), false);
-                Ok(answer)
-            }
+            _ => self.handle_timerfd(call),
         }
+    }
+
+    /// `timerfd_gettime` and `timerfd_settime`.
+    fn handle_timerfd(&mut self, call: &Call) -> Result<Action, Fault> {
+        self.descriptor(call, call.int(0))?;
+        let found = self.find_event_file(call, call.int(0)).filter(|(.., file)| file.signals.is_none());
+        let (process, home, file) = found.ok_or(Errno::EINVAL)?;
+        // The timer may be kept by another process that shares the descriptor.
+        let (call, number) = (&Call { process, ..*call }, DESCRIPTORS + home);
+        if call.number == S::timerfd_gettime {
+            return self.tell(call, number, call.args[1], Memory::write_timespec);
+        }
+        // Rings that nobody has read are gone.
+        drain(&file.copy)?;
+        let answer = self.set(call, number)?;
+        let timer = self.process(call).timers.get_mut(&number).ok_or(Errno::EINVAL)?;
+        (timer.cancels, timer.cancelled) = (call.args[1] & 3 == 3 && is_wall(timer.clock), false);
+        Ok(answer)
     }
 
     /// `getitimer` and `setitimer`: the alarms of processor time ring by the time that the process seems to use.
@@ -265,7 +264,7 @@ impl Engine {
     /// Makes the descriptor of a timer ready.
     fn raise_count(&mut self, id: ProcessId, number: i32, rings: u64) {
         let process = &self.processes[&id];
-        if let Some(copy) = process.descriptors.get(&(number - DESCRIPTORS)).and_then(|known| known.copy.as_ref()) {
+        if let Some(EventFile { copy, .. }) = process.event_files.get(&(number - DESCRIPTORS)) {
             // It fails when the program has not read for 2^64 rings.
             let _ = nix::unistd::write(copy, &rings.to_le_bytes());
             self.nodes[process.node.0].may_be_ready = true;
@@ -327,8 +326,8 @@ impl Engine {
     }
 
     /// Whether the timer behind a descriptor was cancelled since its clock was set: the next read says so, once.
-    pub(crate) fn take_cancelled(&mut self, call: &Call) -> bool {
-        let timer = self.process(call).timers.get_mut(&(DESCRIPTORS + call.int(0)));
+    pub(crate) fn take_cancelled(&mut self, process: ProcessId, home: i32) -> bool {
+        let timer = self.processes.get_mut(&process).and_then(|process| process.timers.get_mut(&(DESCRIPTORS + home)));
         timer.is_some_and(|timer| std::mem::take(&mut timer.cancelled))
     }
 }

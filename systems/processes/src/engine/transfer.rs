@@ -5,7 +5,9 @@ use std::rc::Rc;
 
 use nix::errno::Errno;
 use nix::fcntl::{FcntlArg, OFlag, fcntl};
+use nix::libc;
 use nix::poll::PollFlags;
+use nix::sys::socket::{getsockopt, sockopt};
 use syscalls::Sysno as S;
 
 use crate::engine::Engine;
@@ -14,7 +16,6 @@ use crate::engine::descriptors::{Descriptor, Kind};
 use crate::engine::files::news::{tells_of_files, told_of_files};
 use crate::engine::memory::Memory;
 use crate::engine::poll::is_ready;
-use crate::engine::processor::{self, Registers};
 use crate::engine::tasks::{After, Wait, Watched};
 
 /// A write to the standard output takes the time of so many reads of the clock, 20 µs: who prints in a loop sees time pass.
@@ -25,6 +26,9 @@ const RWF_NOWAIT: u64 = 8;
 
 impl Engine {
     pub(crate) fn handle_transfer(&mut self, call: &Call) -> Result<Action, Fault> {
+        if let Some(action) = self.resume_transfer(call)? {
+            return Ok(action);
+        }
         if let Some(action) = self.handle_socket_transfer(call)? {
             return Ok(action);
         }
@@ -55,13 +59,17 @@ impl Engine {
     }
 
     fn handle_read(&mut self, call: &Call) -> Result<Action, Fault> {
-        if let Some(&mask) = self.process(call).signal_descriptors.get(&call.int(0)) {
-            return self.read_signal(call, mask);
-        }
-        if self.take_cancelled(call) {
-            return Err(Errno::ECANCELED.into());
-        }
         let Descriptor { kind, nonblocking, .. } = self.descriptor(call, call.int(0))?;
+        if kind == Kind::Other
+            && let Some((process, home, file)) = self.find_event_file(call, call.int(0))
+        {
+            if let Some(mask) = file.signals {
+                return self.read_signal(call, mask);
+            }
+            if self.take_cancelled(process, home) {
+                return Err(Errno::ECANCELED.into());
+            }
+        }
         match kind {
             Kind::Random if call.number == S::read => {
                 let count = call.args[2].min(1 << 20) as usize;
@@ -91,11 +99,13 @@ impl Engine {
     pub(crate) fn wait_for_input(&mut self, call: &Call) -> Result<Action, Fault> {
         let watched = vec![Watched { copy: self.copy(call, call.int(0))?, events: PollFlags::POLLIN }];
         if is_ready(&watched) {
+            return Ok(self.approve_ready(call, watched));
+        }
+        let descriptor = self.descriptor(call, call.int(0))?;
+        if fails_at_once(call, &descriptor, &watched[0]) {
             return Ok(Action::Kernel);
         }
-        let inode = self.descriptor(call, call.int(0))?.inode;
-        let patience = self.sockets.patience.get(&inode).copied();
-        Ok(Action::Wait(Wait::Ready(Rc::new(watched)), patience.map(|patience| self.deadline(call, patience))))
+        Ok(Action::Wait(Wait::Ready(Rc::new(watched)), self.time_limit(call, false)))
     }
 
     fn handle_write(&mut self, call: &Call) -> Result<Action, Fault> {
@@ -106,39 +116,6 @@ impl Engine {
             _ if nonblocking => Ok(Action::Kernel),
             _ => self.write_when_ready(call),
         }
-    }
-
-    /// Lets the kernel write as much as there is room for; [`Engine::wrote`] sees to the rest.
-    pub(crate) fn write_when_ready(&mut self, call: &Call) -> Result<Action, Fault> {
-        self.write_when_ready_to(call, call.int(0))
-    }
-
-    /// The same for a call that writes to this descriptor.
-    pub(crate) fn write_when_ready_to(&mut self, call: &Call, number: i32) -> Result<Action, Fault> {
-        let copy = self.copy(call, number)?;
-        let watched = vec![Watched { copy: copy.clone(), events: PollFlags::POLLOUT }];
-        if !is_ready(&watched) {
-            return Ok(Action::Wait(Wait::Ready(Rc::new(watched)), None));
-        }
-        set_nonblocking(&copy, true)?;
-        Ok(Action::Then(call.entry, After::Blocking { copy }))
-    }
-
-    /// The kernel wrote what there was room for. A program that asked to wait gets its answer when all is written.
-    pub(crate) fn wrote(&mut self, call: &Call, copy: &Rc<OwnedFd>, result: i64) -> Result<Registers, Fault> {
-        set_nonblocking(copy, false)?;
-        let (original, before) = self.thread(call.thread).partial.take().unwrap_or((call.entry, 0));
-        let now = match result {
-            0.. => Some(result as u64),
-            _ if result == -(Errno::EAGAIN as i64) => None,
-            _ => return Ok(processor::ended(&original, if before > 0 { before as i64 } else { result })),
-        };
-        let written = before + now.unwrap_or_default();
-        let Some(next) = rest(call, &original, written, now)? else {
-            return Ok(processor::ended(&original, written as i64));
-        };
-        self.thread(call.thread).partial = Some((original, written));
-        Ok(processor::again(&next))
     }
 
     /// Standard output is taken from the program's memory: a pipe that is full would hold the program in the kernel.
@@ -159,41 +136,22 @@ impl Engine {
     }
 }
 
-/// The call that goes on where a program's own one has written so many bytes; `None` if that is all. `now` is what the last one wrote, if
-/// there was room for any.
-fn rest(call: &Call, original: &Registers, written: u64, now: Option<u64>) -> Result<Option<Registers>, Errno> {
-    let (number, args) = processor::call(original);
-    let [first, address, count, flags, ..] = args;
-    let number = S::new(number as usize).unwrap_or(call.number);
-    let (parts, flags) = match number {
-        S::write | S::sendto => (vec![(address, count)], flags),
-        S::writev => (parts(call.memory(), address, count)?, 0),
-        S::sendmsg => {
-            let [place, number] = [16, 24].map(|field| call.memory().word(address + field));
-            (parts(call.memory(), place?, number?)?, count)
+/// Returns whether the kernel completes a call without blocking although its descriptor is not ready: the call is empty or invalid.
+pub(crate) fn fails_at_once(call: &Call, descriptor: &Descriptor, watched: &Watched) -> bool {
+    let reads = watched.events == PollFlags::POLLIN;
+    let is_accept = matches!(call.number, S::accept | S::accept4);
+    match (call.number, descriptor.kind) {
+        (S::read, _) | (S::write, Kind::Pipe) if call.args[2] == 0 => true,
+        (S::readv | S::writev, Kind::Pipe | Kind::Socket) if call.args[2] == 0 => true,
+        (S::pread64 | S::pwrite64 | S::pwritev, _) => true,
+        // `accept` needs a listening socket, and all other calls need a connected socket.
+        (_, Kind::Socket) => getsockopt(&watched.copy, sockopt::AcceptConn).is_ok_and(|listens| listens != is_accept),
+        (S::read, Kind::Other) if descriptor.event_id.is_some() && call.args[2] < 8 => true,
+        _ => {
+            let wrong_mode = if reads { libc::O_WRONLY } else { libc::O_RDONLY };
+            fcntl(&watched.copy, FcntlArg::F_GETFL).is_ok_and(|flags| flags & libc::O_ACCMODE == wrong_mode)
         }
-        // It tells by itself how far it got in the file, and answers 0 at its end.
-        S::sendfile => {
-            let is_over = written >= flags || now == Some(0);
-            return Ok((!is_over).then(|| call.with(|args| args[3] = flags - written)));
-        }
-        // These may write less than they were asked for, but not nothing.
-        _ => return Ok(now.is_none().then_some(call.entry)),
-    };
-    if written == 0 && now.is_none() {
-        return Ok(Some(*original));
     }
-    let mut before = 0;
-    for (start, length) in parts {
-        if written < before + length {
-            let done = written - before;
-            let part = [first, start + done, length - done, flags, 0, 0];
-            let number = if matches!(number, S::write | S::writev) { S::write } else { S::sendto };
-            return Ok(Some(call.as_another(number, |args| *args = part)));
-        }
-        before += length;
-    }
-    Ok(None)
 }
 
 /// Where the parts are that a call takes its bytes from, and their lengths.

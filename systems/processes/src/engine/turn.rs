@@ -68,6 +68,7 @@ impl Engine {
     /// Until the thread waits. It may have stopped already.
     fn take_turn(&mut self, id: ThreadId, stop: Option<(Pid, Stop)>) -> Result<(), Error> {
         let mut seen = stop;
+        self.confirm_approval(id);
         if matches!(self.threads[&id].next, Next::HandleAgain) {
             let thread = self.thread(id);
             thread.next = Next::Resume;
@@ -76,6 +77,10 @@ impl Engine {
             let thread = self.thread(id);
             if !matches!(thread.wait, Some(Wait::HeldBack)) {
                 thread.waited_until = None;
+                if !goes_on && std::mem::take(&mut thread.has_signal) {
+                    let process = thread.process;
+                    self.signalled.insert(process);
+                }
             }
             if !goes_on {
                 return Ok(());
@@ -233,6 +238,7 @@ impl Engine {
     fn go_on(&mut self, id: ThreadId, calls: u32) -> Result<(), Error> {
         let thread = self.thread(id);
         let (tid, signal) = (thread.tid, std::mem::take(&mut thread.signal));
+        (thread.approval, thread.has_signal) = (None, false);
         thread.in_long_call &= matches!(thread.next, Next::Resume) && thread.after.is_none();
         let answer = match std::mem::replace(&mut thread.next, Next::Resume) {
             Next::Answer(value) => Some(value),

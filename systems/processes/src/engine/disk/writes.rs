@@ -76,7 +76,7 @@ impl Engine {
             Some(copy) => fstat(copy)?.st_size as u64,
             None => fs::metadata(&path).map_err(|_| Errno::EBADF)?.len(),
         };
-        let Information { flags, position } = information(call, number, copy.as_deref())?;
+        let Information { flags, position, .. } = information(call, number, copy.as_deref())?;
         let appends = flags & libc::O_APPEND != 0 || written & RWF_APPEND != 0;
         let start = if appends { size } else { offset.unwrap_or(position) };
         let mut bytes = start..start.saturating_add(count);

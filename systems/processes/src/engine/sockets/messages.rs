@@ -12,6 +12,7 @@ use syscalls::Sysno as S;
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, Fault};
 use crate::engine::descriptors::{Descriptor, Kind};
+use crate::engine::partial::Partial;
 use crate::engine::poll::is_ready;
 use crate::engine::sockets::places::{Header, Places};
 use crate::engine::sockets::ports::{Role, Socket};
@@ -26,6 +27,9 @@ const CHUNK_BYTES: usize = 64 << 10;
 
 impl Engine {
     pub(crate) fn handle_message(&mut self, call: &Call) -> Result<Action, Fault> {
+        if let Some(action) = self.resume_transfer(call)? {
+            return Ok(action);
+        }
         let flags = match call.number {
             S::recvmsg | S::sendmsg => call.int(2),
             _ => call.int(3),
@@ -35,7 +39,12 @@ impl Engine {
         if kind != Kind::Socket {
             return Ok(Action::Kernel);
         }
-        let waits = !nonblocking && flags & libc::MSG_DONTWAIT == 0;
+        // Linux never waits for the error queue or for urgent data.
+        let never_waits = if writes { 0 } else { libc::MSG_ERRQUEUE | libc::MSG_OOB };
+        let waits = !nonblocking && flags & (libc::MSG_DONTWAIT | never_waits) == 0;
+        if flags & never_waits & libc::MSG_ERRQUEUE != 0 && self.sockets.by_inode.contains_key(&inode) {
+            return Err(Errno::EAGAIN.into());
+        }
         if self.sockets.by_inode.get_mut(&inode).and_then(Socket::inbox).is_some() {
             return self.handle_datagram(call, inode, flags, waits);
         }
@@ -52,16 +61,21 @@ impl Engine {
         if !waits {
             return self.pass_to_kernel(call, inode);
         }
-        let places = Places::of(call)?;
         if writes {
             // Descriptors and the like go with the first bytes, which the program sends itself.
-            if places.has_control || !self.is_stream(call)? {
+            if call.number == S::sendmmsg || Places::of(call)?.has_control || !self.is_stream(call)? {
                 self.write_when_ready(call)
             } else {
-                self.send_all(call, &places)
+                self.send_all(call, 0)
             }
+        } else if call.number == S::recvmmsg {
+            // The kernel would block until every buffer has a message.
+            Ok(match self.wait_for_input(call)? {
+                Action::Kernel => Action::Then(call.with(|args| args[3] |= libc::MSG_DONTWAIT as u64), After::Restore),
+                wait => wait,
+            })
         } else if flags & libc::MSG_WAITALL != 0 && flags & libc::MSG_PEEK == 0 && self.is_stream(call)? {
-            self.receive_all(call, &places)
+            self.receive_all(call, 0)
         } else {
             match self.wait_for_input(call)? {
                 Action::Kernel => self.pass_to_kernel(call, inode),
@@ -85,7 +99,7 @@ impl Engine {
             return self.handle_datagram(call, inode, 0, !nonblocking).map(Some);
         }
         if writes && !nonblocking && socket.options.send_timeout().is_some() {
-            return self.send_all(call, &Places::of(call)?).map(Some);
+            return self.send_all(call, 0).map(Some);
         }
         if nonblocking || self.has_named_error(inode) {
             return self.pass_to_kernel(call, inode).map(Some);
@@ -134,12 +148,12 @@ impl Engine {
     }
 
     /// Sends all that a program asks for, however slowly the other side reads.
-    fn send_all(&mut self, call: &Call, places: &Places) -> Result<Action, Fault> {
+    fn send_all(&mut self, call: &Call, mut done: usize) -> Result<Action, Fault> {
+        let places = Places::of(call)?;
         let (copy, total) = (self.copy(call, call.int(0))?, places.length());
-        let mut done = self.take_partial(call);
         let watched = vec![Watched { copy: copy.clone(), events: PollFlags::POLLOUT }];
-        if done == 0 && total <= FITS_BYTES && is_ready(&watched) {
-            return Ok(Action::Kernel);
+        if done == 0 && fits(&copy, total) && is_ready(&watched) {
+            return Ok(self.approve_ready(call, watched));
         }
         let flags = MsgFlags::MSG_DONTWAIT | MsgFlags::MSG_NOSIGNAL;
         while done < total {
@@ -159,9 +173,9 @@ impl Engine {
     }
 
     /// `MSG_WAITALL`: waits until all is there that a program asks for, or no more comes.
-    fn receive_all(&mut self, call: &Call, places: &Places) -> Result<Action, Fault> {
+    fn receive_all(&mut self, call: &Call, mut done: usize) -> Result<Action, Fault> {
+        let places = Places::of(call)?;
         let (copy, total) = (self.copy(call, call.int(0))?, places.length());
-        let mut done = self.take_partial(call);
         while done < total {
             let mut bytes = vec![0; CHUNK_BYTES.min(total - done)];
             match recv(copy.as_raw_fd(), &mut bytes, MsgFlags::MSG_DONTWAIT) {
@@ -185,17 +199,11 @@ impl Engine {
         Ok(Action::Answer(done as i64))
     }
 
-    fn take_partial(&mut self, call: &Call) -> usize {
-        // It was there for a signal that did not come.
-        self.thread(call.thread).after = None;
-        self.sockets.partial.remove(&call.thread).unwrap_or_default()
-    }
-
     /// Waits for the rest. A signal or the socket's time limit ends the wait, and the program learns how much was done.
     fn wait_partly(&mut self, call: &Call, watched: Vec<Watched>, done: usize, writes: bool) -> Action {
         if done > 0 {
-            self.sockets.partial.insert(call.thread, done);
-            self.thread(call.thread).after = Some(After::Follow(interrupted));
+            let resume = if writes { Engine::send_all } else { Engine::receive_all };
+            self.thread(call.thread).partial = Some(Partial { done, resume });
         }
         let deadline = self.time_limit(call, writes);
         Action::Wait(Wait::Ready(Rc::new(watched)), deadline)
@@ -203,9 +211,12 @@ impl Engine {
 
     /// When a call on a socket gives up, if its program said so.
     pub(crate) fn time_limit(&mut self, call: &Call, writes: bool) -> Option<std::time::Duration> {
-        let inode = self.descriptor(call, call.int(0)).ok()?.inode;
-        let options = &self.sockets.by_inode.get(&inode)?.options;
-        let limit = if writes { options.send_timeout() } else { options.receive_timeout() };
+        let inode = self.descriptor(call, call.int(0)).ok().filter(|known| known.kind == Kind::Socket)?.inode;
+        let limit = match self.sockets.by_inode.get(&inode) {
+            Some(socket) if writes => socket.options.send_timeout(),
+            None if writes => self.sockets.send_timeouts.get(&inode).copied(),
+            _ => self.sockets.patience.get(&inode).copied(),
+        };
         limit.map(|limit| self.deadline(call, limit))
     }
 
@@ -291,9 +302,9 @@ impl Engine {
     }
 }
 
-/// A signal came while a thread waited for the rest: the program learns how much was done before.
-#[expect(clippy::unnecessary_wraps, reason = "whoever sees to a result may fail")]
-fn interrupted(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, Fault> {
-    let done = engine.sockets.partial.remove(&call.thread).unwrap_or_default();
-    Ok(if result < 0 && done > 0 { done as i64 } else { result })
+/// Returns whether a writable socket accepts this many bytes without blocking. A program may have reduced the buffer of a Unix socket.
+fn fits(socket: &OwnedFd, bytes: usize) -> bool {
+    const FITS_SMALLEST_BUFFER_BYTES: usize = 2048;
+    bytes <= FITS_SMALLEST_BUFFER_BYTES
+        || bytes <= FITS_BYTES && getsockopt(socket, sockopt::SndBuf).is_ok_and(|buffer| bytes <= buffer / 4)
 }

@@ -63,6 +63,7 @@ impl Engine {
                     wait => Ok(wait),
                 },
                 S::bind | S::connect => self.handle_unix_address(call),
+                S::setsockopt | S::getsockopt => Ok(options::handle_unix_option(call)),
                 S::getsockname | S::getpeername | S::accept | S::accept4 => {
                     Ok(Action::Then(call.entry, After::Follow(unix::named)))
                 }

@@ -5,9 +5,11 @@ use std::time::Duration;
 
 use nix::errno::Errno;
 use nix::libc;
+use syscalls::Sysno as S;
 
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, Fault};
+use crate::engine::identity::USER;
 use crate::engine::sockets::addresses::Family;
 use crate::engine::sockets::ports::{Role, Socket};
 use crate::engine::tasks::After;
@@ -192,6 +194,42 @@ impl Engine {
         }
         Ok(result)
     }
+}
+
+/// Handles `setsockopt` and `getsockopt` on a Unix socket. The kernel stores the options, but knows neither virtual time nor virtual ids.
+pub(super) fn handle_unix_option(call: &Call) -> Action {
+    match (call.number, call.int(1), call.int(2)) {
+        (S::setsockopt, libc::SOL_SOCKET, libc::SO_RCVTIMEO | libc::SO_SNDTIMEO) => {
+            Action::Then(call.entry, After::Follow(record_unix_timeout))
+        }
+        (S::getsockopt, libc::SOL_SOCKET, libc::SO_PEERCRED) => Action::Then(call.entry, After::Follow(translate_peer)),
+        _ => Action::Kernel,
+    }
+}
+
+fn record_unix_timeout(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, Fault> {
+    if result == 0 {
+        let (inode, timeout) = (engine.descriptor(call, call.int(0))?.inode, call.memory().timeval(call.args[3])?);
+        let sockets = &mut engine.sockets;
+        let timeouts =
+            if call.int(2) == libc::SO_RCVTIMEO { &mut sockets.patience } else { &mut sockets.send_timeouts };
+        timeouts.remove(&inode);
+        timeouts.extend((!timeout.is_zero()).then_some((inode, timeout)));
+    }
+    Ok(result)
+}
+
+/// Replaces the real ids in a `ucred`. The pid is 0 if the socket has no peer.
+fn translate_peer(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, Fault> {
+    let [_, _, _, optval, optlen, _] = call.args;
+    let length = if result == 0 { call.memory().half(optlen)? as usize } else { 0 };
+    if length >= 4
+        && let pid @ 1.. = call.memory().half(optval)? as i32
+    {
+        let ucred = [engine.number_of(call.node, pid) as u32, USER, USER].map(u32::to_le_bytes).concat();
+        call.memory().write(optval, &ucred[..length.min(ucred.len())])?;
+    }
+    Ok(result)
 }
 
 fn suits(socket: &Socket, datagrams: bool, level: i32) -> bool {

@@ -1,0 +1,41 @@
+//! Calls that the engine has approved, but that the kernel has not executed yet.
+//!
+//! A turn may end between the two. Other threads then run first, and may invalidate the reason for the approval. For example, another thread
+//! may read the byte that made a pipe ready, and the approved `read` would block the whole cluster in the kernel.
+
+use crate::engine::Engine;
+use crate::engine::calls::{Action, Call};
+use crate::engine::poll::is_ready;
+use crate::engine::tasks::{Next, ThreadId, Watched};
+
+/// The assumption under which the kernel may execute a thread's call.
+#[derive(Debug)]
+pub(crate) enum Approval {
+    /// One of these descriptors is ready, so the call does not block.
+    Ready(Vec<Watched>),
+    /// The call closes this descriptor, so the engine must not remember the descriptor.
+    Closes(i32),
+}
+
+impl Engine {
+    /// Lets the kernel execute a blocking call because one of `watched` is ready.
+    pub(crate) fn approve_ready(&mut self, call: &Call, watched: Vec<Watched>) -> Action {
+        self.thread(call.thread).approval = Some(Approval::Ready(watched));
+        Action::Kernel
+    }
+
+    /// Checks the approval from a thread's previous turn. If it no longer holds, the call is handled again.
+    pub(crate) fn confirm_approval(&mut self, id: ThreadId) {
+        let thread = self.thread(id);
+        match thread.approval.take() {
+            Some(Approval::Ready(watched)) if matches!(thread.next, Next::Resume) && !is_ready(&watched) => {
+                (thread.next, thread.in_long_call) = (Next::HandleAgain, false);
+            }
+            Some(Approval::Closes(number)) => {
+                let process = thread.process;
+                self.processes.get_mut(&process).map(|process| process.descriptors.remove(&number));
+            }
+            _ => {}
+        }
+    }
+}
