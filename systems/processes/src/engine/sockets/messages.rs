@@ -16,6 +16,7 @@ use crate::engine::partial::Partial;
 use crate::engine::poll::is_ready;
 use crate::engine::sockets::places::{Header, Places};
 use crate::engine::sockets::ports::{Role, Socket};
+use crate::engine::sockets::udp::MAX_DATAGRAM_BYTES;
 use crate::engine::sockets::unix;
 use crate::engine::tasks::{After, Wait, Watched};
 
@@ -24,6 +25,9 @@ const FITS_BYTES: usize = 32 << 10;
 
 /// The engine moves so much at a time.
 const CHUNK_BYTES: usize = 64 << 10;
+
+/// The maximum number of datagrams that one call with `UDP_SEGMENT` may send.
+const MAX_SEGMENTS: usize = 64;
 
 impl Engine {
     pub(crate) fn handle_message(&mut self, call: &Call) -> Result<Action, Fault> {
@@ -274,7 +278,28 @@ impl Engine {
             return self.ask_netlink(call, inode, &bytes);
         }
         let to = places.peer(call.memory(), family)?;
-        self.send_datagram(call, inode, to, bytes)
+        let default_size = self.sockets.by_inode[&inode].options.number(libc::IPPROTO_UDP, libc::UDP_SEGMENT) as usize;
+        let segment_size = places.segment_size(call.memory())?.unwrap_or(default_size);
+        if segment_size == 0 || bytes.len() <= segment_size || bytes.len() > MAX_DATAGRAM_BYTES {
+            return self.send_datagram(call, inode, to, bytes);
+        }
+        if bytes.len() > segment_size * MAX_SEGMENTS {
+            return Err(Errno::EINVAL.into());
+        }
+        for (index, segment) in bytes.chunks(segment_size).enumerate() {
+            // The segments leave together, so a refusal of the first segment fails only the next call.
+            if index == 0
+                || !self
+                    .sockets
+                    .by_inode
+                    .get_mut(&inode)
+                    .and_then(Socket::inbox)
+                    .is_some_and(|inbox| inbox.has_failed())
+            {
+                self.send_datagram(call, inode, to, segment.to_vec())?;
+            }
+        }
+        Ok(bytes.len())
     }
 
     /// Gives the program the message that came first; `None` if there is none.

@@ -3,7 +3,7 @@
 //!
 //! | part | what it is |
 //! |---|---|
-//! | `addresses`, `options` | what programs write and read of them |
+//! | `addresses`, `options`, `supported` | what programs write and read of them |
 //! | `ports` | who is bound where |
 //! | `connect` | how a connection is opened |
 //! | `loopback` | connections within a node |
@@ -22,6 +22,7 @@ mod netlink;
 mod options;
 mod places;
 pub(crate) mod ports;
+mod supported;
 mod udp;
 mod unix;
 

@@ -10,8 +10,8 @@ use syscalls::Sysno as S;
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, Fault};
 use crate::engine::identity::USER;
-use crate::engine::sockets::addresses::Family;
 use crate::engine::sockets::ports::{Role, Socket};
+use crate::engine::sockets::supported::{validate_get, validate_set};
 use crate::engine::tasks::After;
 use crate::event::Timeouts;
 
@@ -109,9 +109,7 @@ impl Engine {
         let [_, level, name, value, length, _] = call.args;
         let (level, name) = (level as i32, name as i32);
         let mut bytes = call.memory().bytes(value, (length as u32 as usize).min(LONGEST_BYTES))?;
-        if bytes.len() < 4 && level == libc::SOL_SOCKET {
-            return Err(Errno::EINVAL.into());
-        }
+        validate_set(self.sockets.by_inode.get(&inode).ok_or(Errno::EBADF)?, level, name, &bytes)?;
         let number = bytes.first_chunk().map_or(0, |&bytes| i32::from_le_bytes(bytes));
         if SWITCHES.contains(&(level, name)) {
             bytes = i32::from(number != 0).to_le_bytes().to_vec();
@@ -137,6 +135,7 @@ impl Engine {
         let [_, level, name, value, length, _] = call.args;
         let wanted = (level as i32, name as i32);
         let socket = self.sockets.by_inode.get(&inode).ok_or(Errno::EBADF)?;
+        validate_get(socket, wanted.0, wanted.1)?;
         let datagrams = !socket.is_of_tcp();
         let number = match wanted {
             (libc::SOL_SOCKET, libc::SO_ERROR) if datagrams => {
@@ -162,15 +161,16 @@ impl Engine {
                     libc::IPPROTO_TCP
                 }
             }
-            (libc::IPPROTO_TCP | libc::IPPROTO_IPV6, _) if !suits(socket, datagrams, wanted.0) => {
-                return Err(Errno::EOPNOTSUPP.into());
-            }
             (level, name) => socket.options.number(level, name),
         };
         let socket = &self.sockets.by_inode[&inode];
         let shown = match wanted {
             (libc::IPPROTO_TCP, libc::TCP_INFO) => information(socket),
-            (libc::IPPROTO_TCP, libc::TCP_CONGESTION) => b"cubic\0\0\0\0\0\0\0\0\0\0\0".to_vec(),
+            (libc::IPPROTO_TCP, libc::TCP_CONGESTION) => {
+                let mut name = socket.options.0.get(&wanted).cloned().unwrap_or_else(|| b"cubic".to_vec());
+                name.resize(16, 0);
+                name
+            }
             (libc::SOL_SOCKET, libc::SO_LINGER) => socket.options.0.get(&wanted).cloned().unwrap_or(vec![0; 8]),
             (libc::SOL_SOCKET, libc::SO_RCVTIMEO | libc::SO_SNDTIMEO) => {
                 socket.options.0.get(&wanted).cloned().unwrap_or(vec![0; 16])
@@ -230,10 +230,6 @@ fn translate_peer(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, 
         call.memory().write(optval, &ucred[..length.min(ucred.len())])?;
     }
     Ok(result)
-}
-
-fn suits(socket: &Socket, datagrams: bool, level: i32) -> bool {
-    if level == libc::IPPROTO_TCP { !datagrams } else { socket.family == Family::V6 }
 }
 
 /// A `tcp_info` that tells whether the connection stands: 1 is established, 7 closed, 10 a listener.

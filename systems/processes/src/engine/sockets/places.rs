@@ -113,6 +113,27 @@ impl Places {
         read_address(memory, self.name, u64::from(self.name_length), family)
     }
 
+    /// Returns the datagram size from a `UDP_SEGMENT` control message, if there is one.
+    pub(crate) fn segment_size(&self, memory: Memory) -> Result<Option<usize>, Errno> {
+        const CMSG_HEADER_BYTES: u64 = 16;
+        let Some(header) = self.header.filter(|_| self.has_control) else { return Ok(None) };
+        let (start, length) = (memory.word(header + Header::CONTROL)?, memory.word(header + Header::CONTROL_LENGTH)?);
+        let mut offset = 0;
+        while offset + CMSG_HEADER_BYTES <= length {
+            let cmsg = start.wrapping_add(offset);
+            let cmsg_len = memory.word(cmsg)?;
+            if !(CMSG_HEADER_BYTES..=length - offset).contains(&cmsg_len) || cmsg_len > u64::from(u32::MAX) {
+                return Err(Errno::EINVAL);
+            }
+            if (memory.half(cmsg + 8)? as i32, memory.half(cmsg + 12)? as i32) == (libc::IPPROTO_UDP, libc::UDP_SEGMENT)
+            {
+                return Ok(Some(u16::from_le_bytes(memory.read(cmsg + CMSG_HEADER_BYTES)?).into()));
+            }
+            offset += cmsg_len.next_multiple_of(8);
+        }
+        Ok(None)
+    }
+
     /// A connection does not say who sent what it has.
     pub(crate) fn forget_name(&self, memory: Memory) -> Result<(), Errno> {
         if self.name_length_at == 0 { Ok(()) } else { memory.write(self.name_length_at, &[0; 4]) }

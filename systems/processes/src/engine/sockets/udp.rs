@@ -24,7 +24,7 @@ pub(crate) struct Datagrams {
 }
 
 /// The longest datagram: what IPv4 has room for.
-const LONGEST_BYTES: usize = 65507;
+pub(super) const MAX_DATAGRAM_BYTES: usize = 65507;
 
 impl Engine {
     fn datagrams(&mut self, inode: u64) -> Result<&mut Datagrams, Errno> {
@@ -96,7 +96,7 @@ impl Engine {
         if to.port() == 0 {
             return Err(Errno::EINVAL.into());
         }
-        if bytes.len() > LONGEST_BYTES {
+        if bytes.len() > MAX_DATAGRAM_BYTES {
             return Err(Errno::EMSGSIZE.into());
         }
         let source = self.source(call.node, to.ip())?;

@@ -1,0 +1,92 @@
+//! Which options a TCP or UDP socket accepts.
+//!
+//! Servers detect kernel features by setting an option, and rely on the feature if the call succeeds. So the engine refuses the options that
+//! Linux 6.1 does not have, and also the features that would change what a program reads or writes but that the engine does not emulate.
+
+use nix::errno::Errno;
+use nix::libc::{self, IPPROTO_IP, IPPROTO_IPV6, IPPROTO_TCP, IPPROTO_UDP, SOL_SOCKET};
+
+use crate::engine::sockets::addresses::Family;
+use crate::engine::sockets::ports::{Role, Socket};
+
+const SO_ZEROCOPY: i32 = 60;
+const TCP_ULP: i32 = 31;
+
+/// Returns whether the socket has this level of options.
+fn has_level(socket: &Socket, level: i32) -> bool {
+    match level {
+        SOL_SOCKET | IPPROTO_IP => true,
+        IPPROTO_IPV6 => socket.family == Family::V6,
+        IPPROTO_TCP => socket.is_of_tcp(),
+        IPPROTO_UDP => !socket.is_of_tcp(),
+        _ => false,
+    }
+}
+
+/// Returns whether Linux 6.1 has an option with this number.
+fn exists(level: i32, name: i32) -> bool {
+    matches!(
+        (level, name),
+        (SOL_SOCKET, 1..=75)
+            | (IPPROTO_IP, 1..=25 | 32..=50)
+            | (IPPROTO_IPV6, 1..=11 | 16..=36 | 42..=78)
+            | (IPPROTO_TCP, 1..=14 | 16..=37)
+            | (IPPROTO_UDP, 1 | 100..=104)
+    )
+}
+
+/// Returns the error of `getsockopt`, if there is one.
+pub(super) fn validate_get(socket: &Socket, level: i32, name: i32) -> Result<(), Errno> {
+    if matches!(socket.role, Role::Netlink(_)) {
+        Ok(())
+    } else if !has_level(socket, level) {
+        Err(if socket.family == Family::V4 { Errno::EOPNOTSUPP } else { Errno::ENOPROTOOPT })
+    } else if !exists(level, name) {
+        Err(Errno::ENOPROTOOPT)
+    } else {
+        Ok(())
+    }
+}
+
+/// Returns the error of `setsockopt`, if there is one.
+pub(super) fn validate_set(socket: &Socket, level: i32, name: i32, value: &[u8]) -> Result<(), Errno> {
+    if matches!(socket.role, Role::Netlink(_)) {
+        return Ok(());
+    }
+    if !has_level(socket, level) || !exists(level, name) {
+        return Err(Errno::ENOPROTOOPT);
+    }
+    let number = value.first_chunk().map(|&bytes| i32::from_le_bytes(bytes));
+    let within = |min, max| number.filter(|number| (min..=max).contains(number)).map(drop).ok_or(Errno::EINVAL);
+    match (level, name) {
+        (IPPROTO_TCP, TCP_ULP) => Err(Errno::ENOENT),
+        (IPPROTO_TCP, libc::TCP_CONGESTION) => match value.split(|&byte| byte == 0).next() {
+            Some(b"cubic" | b"reno") => Ok(()),
+            _ => Err(Errno::ENOENT),
+        },
+        (SOL_SOCKET | IPPROTO_TCP | IPPROTO_UDP, _) if number.is_none() => Err(Errno::EINVAL),
+        (IPPROTO_TCP, libc::TCP_INFO)
+        | (
+            SOL_SOCKET,
+            libc::SO_TYPE
+            | libc::SO_ERROR
+            | libc::SO_PEERCRED
+            | libc::SO_SNDLOWAT
+            | libc::SO_ACCEPTCONN
+            | libc::SO_PROTOCOL
+            | libc::SO_DOMAIN,
+        ) => Err(Errno::ENOPROTOOPT),
+        // A program would wait for completion notifications on the error queue, which is always empty.
+        (SOL_SOCKET, SO_ZEROCOPY) if number != Some(0) => Err(Errno::EOPNOTSUPP),
+        (SOL_SOCKET, libc::SO_LINGER) if value.len() < 8 => Err(Errno::EINVAL),
+        (SOL_SOCKET, libc::SO_RCVTIMEO | libc::SO_SNDTIMEO) => {
+            let microseconds = value.get(8..).and_then(<[u8]>::first_chunk).ok_or(Errno::EINVAL)?;
+            if u64::from_le_bytes(*microseconds) < 1_000_000 { Ok(()) } else { Err(Errno::EDOM) }
+        }
+        (IPPROTO_TCP, libc::TCP_KEEPIDLE | libc::TCP_KEEPINTVL) => within(1, 32767),
+        (IPPROTO_TCP, libc::TCP_KEEPCNT | libc::TCP_SYNCNT) => within(1, 127),
+        (IPPROTO_TCP, libc::TCP_USER_TIMEOUT) => within(0, i32::MAX),
+        (IPPROTO_UDP, libc::UDP_SEGMENT) => within(0, 65535),
+        _ => Ok(()),
+    }
+}
