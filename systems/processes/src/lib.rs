@@ -44,5 +44,5 @@ pub use error::Error;
 pub use event::{End, Event, Refusal, Timeouts};
 pub use kept::kept_to_processor;
 pub use network::{Carrier, Client, Happening, Hosts, Links, Network, Packet, PacketKind, Way};
-pub use program::{Bounds, DiskUse, Machine, NodeId, Program, Trouble};
+pub use program::{Bounds, DiskUse, Machine, NodeId, PROJECT_DIRECTORY, Program, Trouble};
 pub use real_time::{RealTime, listening};

@@ -8,6 +8,11 @@ use std::time::Duration;
 /// What programs call their node's folder: the same in every run, wherever it is.
 pub(crate) const FOLDER: &str = "/proc/self/fd/1021";
 
+/// The path at which programs see their [project directory](Program::project), wherever that is on the host.
+///
+/// The three parent directories of this path lead to the three parent directories of the project, so relative paths such as `../lib` work.
+pub const PROJECT_DIRECTORY: &str = "/netsplit-mount/host/src/project";
+
 /// The number of a node, counted from 0 in the order in which they were added.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct NodeId(pub usize);
@@ -28,6 +33,8 @@ pub struct Program {
     pub(crate) arguments: Vec<OsString>,
     pub(crate) environment: Vec<(OsString, OsString)>,
     pub(crate) talks: bool,
+    pub(crate) project: Option<PathBuf>,
+    pub(crate) shared_directories: Vec<PathBuf>,
 }
 
 impl Program {
@@ -35,7 +42,14 @@ impl Program {
     pub fn new(path: impl Into<PathBuf>) -> Program {
         let always = [("PATH", "/usr/local/bin:/usr/bin:/bin"), ("HOME", FOLDER), ("LANG", "C.UTF-8"), ("TZ", "UTC")];
         let environment = always.map(|(name, value)| (name.into(), value.into())).to_vec();
-        Program { path: path.into(), arguments: Vec::new(), environment, talks: false }
+        Program {
+            path: path.into(),
+            arguments: Vec::new(),
+            environment,
+            talks: false,
+            project: None,
+            shared_directories: Vec::new(),
+        }
     }
 
     /// The same program with its texts changed; what is no text stays.
@@ -65,6 +79,30 @@ impl Program {
         self.environment.retain(|(known, _)| *known != name);
         self.environment.push((name, value.into()));
         self
+    }
+
+    /// Shows a host directory to the program's node at [`PROJECT_DIRECTORY`]. Changes to it stay private to the node.
+    ///
+    /// A program that uses this path runs the same way wherever the directory is on the host. [`RealTime`](crate::RealTime) ignores it.
+    #[must_use]
+    pub fn project(mut self, directory: impl Into<PathBuf>) -> Program {
+        self.project = Some(directory.into());
+        self
+    }
+
+    /// Shares an existing host directory with the program's node. Changes to it are real: the host, other nodes and later runs see them.
+    #[must_use]
+    pub fn share(mut self, directory: impl Into<PathBuf>) -> Program {
+        self.shared_directories.push(directory.into());
+        self
+    }
+
+    /// Returns the location of the program on the host, for error messages.
+    pub(crate) fn host_path(&self) -> PathBuf {
+        match (&self.project, self.path.strip_prefix(PROJECT_DIRECTORY)) {
+            (Some(project), Ok(relative)) => project.join(relative),
+            _ => self.path.clone(),
+        }
     }
 
     /// Its standard input and output are the engine's: see [`Event::Printed`](crate::Event::Printed). Else its input is empty and

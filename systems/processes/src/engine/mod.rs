@@ -11,7 +11,8 @@
 //! | futexes, and mutexes that know their owner | `futex`, `owners` |
 //! | random numbers | `random` |
 //! | TCP | `sockets`, `connections`, `opening`, `sending`, `reset` |
-//! | files, and what a loss of power leaves of them | `files`, `paths`, `disk` |
+//! | files, and what a loss of power leaves of them | `files`, `disk` |
+//! | the private file system of each node | `vfs`, `paths` |
 //! | files of the system, such as those in `/proc` | `system_files`, `process_files`, `network_files` |
 //! | standard input and output | `talk`, `output` |
 //! | signals, and who takes them | `signals`, `delivery`, `siginfo`, `signalfd` |
@@ -84,6 +85,7 @@ mod timers;
 mod transfer;
 mod turn;
 mod vdso;
+mod vfs;
 mod watchdog;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -105,13 +107,13 @@ use crate::engine::connections::Sockets;
 use crate::engine::files::libraries::Copies;
 use crate::engine::files::open::MadeUp;
 use crate::engine::node::Node;
-use crate::engine::paths::SHARED;
 use crate::engine::placement::Placement;
 use crate::engine::routes::Handler;
 use crate::engine::siginfo::Siginfo;
 #[cfg(test)]
 pub(crate) use crate::engine::sys::stop;
 use crate::engine::tasks::{Process, ProcessId, Thread, ThreadId};
+use crate::engine::vfs::FileSystem;
 use crate::engine::watchdog::Watchdog;
 use crate::error::Error;
 use crate::event::Event;
@@ -244,16 +246,11 @@ impl Engine {
     pub fn add_node(&mut self, machine: Machine) -> Result<NodeId, Error> {
         let node = NodeId(self.nodes.len());
         let folder = self.folder.join(&machine.name);
-        for folder in SHARED
-            .iter()
-            .map(|(_, name)| self.folder.join(".system").join(&machine.name).join(name))
-            .chain([folder.clone()])
-        {
-            fs::create_dir_all(folder).map_err(Error::system("a node's folder"))?;
-        }
+        let files =
+            FileSystem::new(&self.folder, &machine.name).map_err(Error::system("creating a node's directory"))?;
         let mut random = crate::engine::random::stream(self.seed, node.0, u64::MAX);
         let clock = Clock::new(&mut random, self.date)?;
-        let mut made = Node::new(machine, folder, clock, random);
+        let mut made = Node::new(machine, folder, files, clock, random);
         made.disk.inodes.date = self.date;
         self.nodes.push(made);
         Ok(node)

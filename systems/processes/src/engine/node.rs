@@ -11,8 +11,10 @@ use crate::engine::direct::Grant;
 use crate::engine::disk::Disk;
 use crate::engine::interleave::Interleaving;
 use crate::engine::ipc::Ipc;
+use crate::engine::sockets::unix::UnixNames;
 use crate::engine::talk::Talk;
 use crate::engine::tasks::ProcessId;
+use crate::engine::vfs::FileSystem;
 use crate::program::Machine;
 
 /// A machine, which outlives what runs on it.
@@ -20,6 +22,8 @@ use crate::program::Machine;
 pub(crate) struct Node {
     pub(crate) machine: Machine,
     pub(crate) folder: PathBuf,
+    pub(crate) files: FileSystem,
+    pub(crate) unix_names: UnixNames,
     pub(crate) clock: Clock,
     pub(crate) disk: Disk,
     pub(crate) ipc: Ipc,
@@ -53,12 +57,20 @@ pub(crate) struct Node {
 }
 
 impl Node {
-    pub(crate) fn new(machine: Machine, folder: PathBuf, clock: Clock, mut random: ChaCha8Rng) -> Node {
+    pub(crate) fn new(
+        machine: Machine,
+        folder: PathBuf,
+        files: FileSystem,
+        clock: Clock,
+        mut random: ChaCha8Rng,
+    ) -> Node {
         // Where all nodes count from 1, programs that draw from their number draw the same.
         let last_number = 100 + (random.next_u32() % 20_000) as i32;
         Node {
             machine,
             folder,
+            files,
+            unix_names: UnixNames::default(),
             clock,
             disk: Disk::default(),
             ipc: Ipc::default(),

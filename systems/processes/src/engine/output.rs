@@ -8,11 +8,14 @@ use std::os::unix::fs::MetadataExt;
 use std::path::PathBuf;
 
 use crate::engine::Engine;
-use crate::engine::calls::Call;
+use crate::engine::vfs::Resolved;
 use crate::program::NodeId;
 
 /// Its name in the node's folder.
 pub(crate) const LOG: &str = "log";
+
+/// The same file as programs would name it.
+pub(crate) const VISIBLE_LOG: &str = "/node/log";
 
 /// Its name among what the node has outside of that.
 pub(crate) const OUTPUT: &str = "output";
@@ -42,19 +45,15 @@ impl Engine {
         }
     }
 
-    /// A program names a file: if the output has its name, it loses that.
-    pub(crate) fn leave_name(&mut self, call: &Call, folder: i32, path: &[u8]) {
-        let is_log =
-            path.strip_suffix(LOG.as_bytes()).is_some_and(|before| before.is_empty() || before.ends_with(b"/"));
-        if !is_log || self.node(call).disk.hides_log {
-            return;
+    /// Removes the name `log` from the captured output when a program refers to that name. Returns whether the name was removed.
+    pub(crate) fn hide_output(&mut self, node: NodeId, file: &Resolved) -> bool {
+        let node = &mut self.nodes[node.0];
+        if node.disk.hides_log || file.logical.as_os_str().as_encoded_bytes() != VISIBLE_LOG.as_bytes() {
+            return false;
         }
-        let meant = self.reached(call, folder, path);
-        let node = self.node(call);
         let log = node.folder.join(LOG);
-        let is_output = |path: &PathBuf| path.symlink_metadata().is_ok_and(|found| found.ino() == node.log_inode);
-        if is_output(&meant) && is_output(&log) {
-            node.disk.hides_log = fs::remove_file(log).is_ok();
-        }
+        let is_output = log.symlink_metadata().is_ok_and(|metadata| metadata.ino() == node.log_inode);
+        node.disk.hides_log = is_output && fs::remove_file(log).is_ok();
+        node.disk.hides_log
     }
 }

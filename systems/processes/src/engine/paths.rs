@@ -1,210 +1,297 @@
-//! Folders that all programs of a machine share: each node has its own, so that two runs at a time don't meet in them.
+//! Translates the path arguments of system calls for the node's [private file system](crate::engine::vfs).
 
-use std::ffi::OsStr;
 use std::fs;
 use std::os::unix::ffi::OsStrExt;
-use std::path::{Component, Path, PathBuf};
+use std::path::{Path, PathBuf};
 
 use nix::errno::Errno;
-use nix::libc;
+use nix::libc::{self, AT_FDCWD};
 use syscalls::Sysno as S;
 
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, Fault};
 use crate::engine::processor::Registers;
 use crate::engine::tasks::After;
-use crate::program::FOLDER;
+use crate::engine::vfs::{Access, Caller, Copies, FinalLink, Layer, MountKind, Resolved};
 
-/// The folders, with their names among the node's.
-pub(crate) const SHARED: [(&str, &str); 4] =
-    [("/tmp", "tmp"), ("/var/tmp", "var-tmp"), ("/dev/shm", "shm"), ("/run/lock", "lock")];
-
-/// What programs see where the real path of their node's folder would be shown. It leads there, too.
-pub(crate) const NODE: &str = "/node";
-
-/// What stands first in a path that may lead to such a folder, or to a file of the system, from where a program is.
-const ABOVE: [&str; 12] = ["..", "node", "tmp", "var", "dev", "run", "proc", "sys", "etc", "shm", "lock", "self"];
-
-/// A path from the root, in the place of one that begins elsewhere or goes upwards.
-pub(crate) struct FromRoot {
-    pub(crate) path: PathBuf,
-    pub(crate) found: Found,
+/// Describes an argument of a system call that is a path.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct PathArgument {
+    /// The directory descriptor at which a relative path starts.
+    pub(crate) dirfd: i32,
+    /// The position of the path among the arguments.
+    pub(crate) index: usize,
+    pub(crate) final_link: FinalLink,
+    pub(crate) access: Access,
 }
 
-/// What the kernel finds by the path that the program has.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Found {
-    /// The same.
-    Same,
-    /// The real machine's file.
-    Machine,
-    /// A file above the node's folder, where programs see the root.
-    Cluster,
+/// A system call whose paths were resolved and prepared for the access.
+pub(crate) struct Translated {
+    /// The registers for the kernel, or `None` if the original arguments already name the right files.
+    pub(crate) registers: Option<Registers>,
+    /// The files, in the order of the arguments. An empty or null path has no file.
+    pub(crate) files: [Option<Resolved>; 2],
+}
+
+impl Translated {
+    /// Lets the kernel run the call, without stopping again unless the arguments must be restored.
+    pub(crate) fn into_action(self) -> Action {
+        self.registers.map_or(Action::Kernel, |registers| Action::Then(registers, After::Restore))
+    }
 }
 
 impl Engine {
-    /// Calls that name files and do nothing else of interest.
+    /// Handles the calls that need nothing but the translation of their path.
     pub(crate) fn handle_path(&mut self, call: &Call) -> Result<Action, Fault> {
-        let own = self.with_own_paths(call)?;
-        Ok(own.map_or(Action::Kernel, |registers| Action::Then(registers, After::Restore)))
+        Ok(self.translate_paths(call)?.into_action())
     }
 
-    /// The same call with the node's own paths, if it names shared ones.
-    pub(crate) fn with_own_paths(&mut self, call: &Call) -> Result<Option<Registers>, Errno> {
-        let mut note = Vec::new();
-        let mut changed = Vec::new();
-        for &argument in path_arguments(call.number) {
-            if call.args[argument] == 0 {
-                continue;
+    /// Handles `access` and its variants. Host files are writable, because a write goes to a private copy.
+    pub(crate) fn handle_access(&mut self, call: &Call) -> Result<Action, Fault> {
+        let mut translated = self.translate_paths(call)?;
+        let mode = if call.number == S::access { 1 } else { 2 };
+        if let [Some(file), _] = &translated.files
+            && call.int(mode) & libc::W_OK != 0
+            && file.layer() == Layer::Host
+            && !matches!(self.node(call).files.mount_kind(&file.logical), MountKind::Kernel | MountKind::Shared)
+        {
+            let (_, args) = crate::engine::processor::call(&translated.registers.unwrap_or(call.entry));
+            let translated_call = Call { args, ..*call };
+            translated.registers = Some(translated_call.with(|args| args[mode] &= !(libc::W_OK as u64)));
+        }
+        Ok(translated.into_action())
+    }
+
+    /// Returns the registers with which the kernel acts on the node's version of every file that the call names.
+    pub(crate) fn translated_registers(&mut self, call: &Call) -> Result<Registers, Fault> {
+        Ok(self.translate_paths(call)?.registers.unwrap_or(call.entry))
+    }
+
+    /// Resolves the paths of a call, and copies the files that the call modifies to the private layer.
+    pub(crate) fn translate_paths(&mut self, call: &Call) -> Result<Translated, Fault> {
+        let arguments = path_arguments(call)?;
+        let mut files = [None, None];
+        for (argument, file) in arguments.into_iter().flatten().zip(&mut files) {
+            let address = call.args[argument.index];
+            let path = if address == 0 { Vec::new() } else { call.memory().text(address)? };
+            if !path.is_empty() {
+                let resolved = self.resolve_argument(call, argument, &path)?;
+                *file = Some(self.prepare_access(call, resolved, argument.access)?);
+            } else if argument.access == Access::Modify && acts_on_descriptor(call, address) {
+                *file = self.prepare_descriptor(call, argument)?;
             }
-            let path = call.memory().text(call.args[argument])?;
-            let folder = folder_of(call, argument);
-            if let Some(folder) = folder {
-                self.leave_name(call, folder, &path);
-            }
-            let own = match folder {
-                Some(folder) => self.own_path_from(call, folder, &path),
-                None => self.own_path(call, &path),
-            };
-            if let Some(own) = own {
-                changed.push((argument, note.len() as u64));
-                note.extend(own);
-                note.push(0);
+        }
+        if let [Some(from), Some(to)] = &files {
+            // A hard link or a rename would make a shared file subject to this node's power losses.
+            let is_shared =
+                |file: &Resolved| self.nodes[call.node.0].files.mount_kind(&file.logical) == MountKind::Shared;
+            if is_shared(from) != is_shared(to) {
+                return Err(Errno::EXDEV.into());
             }
         }
-        if changed.is_empty() {
-            return Ok(None);
-        }
-        let start = self.node(call).clock.try_note(&note)?;
-        Ok(Some(call.with(|args| changed.into_iter().for_each(|(argument, place)| args[argument] = start + place))))
+        self.rewrite_paths(call, arguments, files)
     }
 
-    /// The same as [`Engine::own_path`] for a path that may begin at this folder.
-    pub(crate) fn own_path_from(&self, call: &Call, folder: i32, path: &[u8]) -> Option<Vec<u8>> {
-        let Some(FromRoot { path: whole, found }) = self.path_from_root(call, folder, path) else {
-            return self.own_path(call, path);
-        };
-        let whole = whole.into_os_string().into_encoded_bytes();
-        // Whoever asks about the root from a node's folder is told of it by what is there.
-        let asks = matches!(call.number, S::stat | S::lstat | S::newfstatat | S::statx) && whole == b"/";
-        match found {
-            Found::Same => None,
-            Found::Cluster if asks => self.own_path(call, path),
-            Found::Cluster => self.own_path(call, &whole).or(Some(whole)),
-            Found::Machine => self.own_path(call, &whole),
+    /// Prepares the file behind `dirfd` for a call that modifies it. Returns a file if the kernel must be given its path.
+    fn prepare_descriptor(&mut self, call: &Call, argument: PathArgument) -> Result<Option<Resolved>, Fault> {
+        if argument.dirfd != AT_FDCWD {
+            return self.reopen_privately(call, argument.dirfd).map(|()| None);
+        }
+        let directory = self.resolve(call, AT_FDCWD, b".", FinalLink::Follow)?;
+        self.prepare_access(call, directory, Access::Modify).map(Some)
+    }
+
+    /// Writes the real paths to memory that the program can read, and points the arguments at them.
+    pub(crate) fn rewrite_paths(
+        &mut self,
+        call: &Call,
+        arguments: [Option<PathArgument>; 2],
+        files: [Option<Resolved>; 2],
+    ) -> Result<Translated, Fault> {
+        let (mut paths, mut offsets) = (Vec::new(), Vec::new());
+        for (argument, file) in arguments.into_iter().flatten().zip(&files) {
+            if let Some(file) = file.as_ref().filter(|file| file.needs_rewrite()) {
+                offsets.push((argument.index, paths.len() as u64));
+                paths.extend(file.path().as_os_str().as_bytes().iter().chain(&[0]));
+            }
+        }
+        if offsets.is_empty() {
+            return Ok(Translated { registers: None, files });
+        }
+        let start = self.node(call).clock.try_note(&paths)?;
+        let registers = call.with(|args| offsets.into_iter().for_each(|(index, offset)| args[index] = start + offset));
+        Ok(Translated { registers: Some(registers), files })
+    }
+
+    /// Resolves the path that a program passed as this argument.
+    pub(crate) fn resolve_argument(
+        &mut self,
+        call: &Call,
+        argument: PathArgument,
+        path: &[u8],
+    ) -> Result<Resolved, Errno> {
+        let file = self.resolve(call, argument.dirfd, path, argument.final_link)?;
+        if self.hide_output(call.node, &file) {
+            return self.resolve(call, argument.dirfd, path, argument.final_link);
+        }
+        Ok(file)
+    }
+
+    /// Resolves a path for the calling thread, without modifying anything.
+    pub(crate) fn resolve(
+        &self,
+        call: &Call,
+        dirfd: i32,
+        path: &[u8],
+        final_link: FinalLink,
+    ) -> Result<Resolved, Errno> {
+        if path.is_empty() {
+            return Err(Errno::ENOENT);
+        }
+        let node = &self.nodes[call.node.0];
+        if let Some(program) = node.resolve_program_link(path) {
+            return Ok(program);
+        }
+        let start = if path[0] == b'/' { PathBuf::from("/") } else { self.start_directory(call, dirfd)? };
+        let real_id = |number| self.real_thread(call.node, number).ok();
+        let caller = Caller { pid: self.processes[&call.process].pid, tid: call.tid, real_id: &real_id };
+        match self.listed_in_place_of(call.node, &start) {
+            Some(directory) => {
+                let path = [directory.as_os_str().as_bytes(), b"/", path].concat();
+                Ok(node.files.resolve(caller, &start, &path, final_link)?.always_rewritten())
+            }
+            None => node.files.resolve(caller, &start, path, final_link),
         }
     }
 
-    /// What a path is from the root, if it begins elsewhere or goes upwards: a program may reach a folder of its own step by step. `None`
-    /// for all that can't lead to one, nor to a file of the system.
-    pub(crate) fn path_from_root(&self, call: &Call, folder: i32, path: &[u8]) -> Option<FromRoot> {
-        let path = Path::new(OsStr::from_bytes(path));
-        let goes_up = path.components().any(|part| part == Component::ParentDir);
-        if path.is_absolute() {
-            let whole = normal(path);
-            let found = if path.starts_with(NODE) { Found::Cluster } else { Found::Machine };
-            // What stays in the node's folder may go over links.
-            return (goes_up && !whole.starts_with(NODE)).then_some(FromRoot { path: whole, found });
-        }
-        let first = path.components().next()?.as_os_str().as_bytes();
-        let is_above = |name: &&str| name.as_bytes() == first;
-        if folder == libc::AT_FDCWD && !goes_up && !first[0].is_ascii_digit() && !ABOVE.iter().any(is_above) {
-            return None;
-        }
-        let folder = match folder {
-            libc::AT_FDCWD => format!("/proc/{}/cwd", call.tid),
-            number => format!("/proc/{}/fd/{number}", call.tid),
+    /// Returns the real path of the directory at which a relative path starts.
+    fn start_directory(&self, call: &Call, dirfd: i32) -> Result<PathBuf, Errno> {
+        let link = match dirfd {
+            AT_FDCWD => format!("/proc/{}/cwd", call.tid),
+            fd => format!("/proc/{}/fd/{fd}", call.tid),
         };
-        let real = fs::read_link(folder).ok()?;
-        let Some(start) = self.shown(call.node, &real) else {
-            return Some(FromRoot { path: normal(&real.join(path)), found: Found::Machine });
-        };
-        let stays = start != Path::new("/") && !leaves(path);
-        Some(FromRoot { path: normal(&start.join(path)), found: if stays { Found::Same } else { Found::Cluster } })
+        let real = fs::read_link(&link).map_err(|_| Errno::EBADF)?;
+        if dirfd == AT_FDCWD || Path::new(&link).is_dir() { Ok(real) } else { Err(Errno::ENOTDIR) }
     }
 
-    /// Where the node has what a program knows by a path that all nodes share. Files that are there for all, such as a program that was
-    /// built there, stay in reach.
-    pub(crate) fn own_path(&self, call: &Call, path: &[u8]) -> Option<Vec<u8>> {
-        if let Some(rest) = path.strip_prefix(b"/proc/") {
-            let (number, rest) = rest.split_at(rest.iter().position(|&byte| byte == b'/').unwrap_or(rest.len()));
-            let number = std::str::from_utf8(number).ok()?.parse().ok()?;
-            // No other process is to be seen.
-            let real = self.real_thread(call.node, number).map_or(0, nix::unistd::Pid::as_raw);
-            return Some([format!("/proc/{real}").as_bytes(), rest].concat());
+    /// Returns the real path of the call's first path argument, for looking at the file after the call has run.
+    pub(crate) fn real_path_of(&self, call: &Call) -> Result<PathBuf, Errno> {
+        let [Some(argument), _] = path_arguments(call)? else { return Ok(descriptor_path(call, call.int(0))) };
+        let address = call.args[argument.index];
+        let path = if address == 0 { Vec::new() } else { call.memory().text(address)? };
+        match (path.is_empty(), argument.dirfd) {
+            (true, AT_FDCWD) => Ok(self.resolve(call, AT_FDCWD, b".", FinalLink::Follow)?.path()),
+            (true, fd) => Ok(descriptor_path(call, fd)),
+            (false, dirfd) => Ok(self.resolve(call, dirfd, &path, argument.final_link)?.path()),
         }
-        let path = Path::new(OsStr::from_bytes(path));
-        if let Ok(rest) = path.strip_prefix(NODE) {
-            // The folder itself is no link.
-            let rest = if rest.as_os_str().is_empty() { Path::new(".") } else { rest };
-            return Some(Path::new(FOLDER).join(rest).into_os_string().into_encoded_bytes());
+    }
+
+    /// Makes a file ready for an access, and tells the disk model about the copies that this took.
+    pub(crate) fn prepare_access(&mut self, call: &Call, file: Resolved, access: Access) -> Result<Resolved, Fault> {
+        let budget_bytes = self.bounds.written_bytes.saturating_sub(self.node(call).written_bytes);
+        let mut copies = Copies::new(budget_bytes);
+        let node = self.node(call);
+        let prepared = node.files.prepare(file, access, &mut copies);
+        for (original, copy) in &copies.files {
+            node.disk.add_copy(original, copy);
         }
-        let (name, rest) = SHARED.iter().find_map(|(shared, name)| Some((name, path.strip_prefix(shared).ok()?)))?;
-        if path.starts_with(&self.folder) {
-            return None;
-        }
-        let machine = &self.nodes[call.node.0].machine.name;
-        let below = Path::new(".system").join(machine).join(name).join(rest);
-        if path.exists() && !rest.as_os_str().is_empty() && self.folder.join(&below).symlink_metadata().is_err() {
-            return None;
-        }
-        Some(Path::new(FOLDER).join("..").join(below).into_os_string().into_encoded_bytes())
+        let exceeds_budget = matches!(prepared, Err(Errno::EDQUOT));
+        self.count_written(call, if exceeds_budget { u64::MAX } else { budget_bytes - copies.budget_bytes })?;
+        Ok(prepared?)
     }
 }
 
-/// The same path without steps up.
-fn normal(path: &Path) -> PathBuf {
-    let mut normal = PathBuf::new();
-    for part in path.components() {
-        match part {
-            Component::ParentDir => drop(normal.pop()),
-            part => normal.push(part),
-        }
-    }
-    normal
+fn descriptor_path(call: &Call, fd: i32) -> PathBuf {
+    Path::new("/proc").join(format!("{}/fd/{fd}", call.tid))
 }
 
-/// Whether a path goes above the folder at which it begins, and maybe back.
-fn leaves(path: &Path) -> bool {
-    let mut depth = 0;
-    path.components().any(|part| {
-        depth += if part == Component::ParentDir { -1 } else { 1 };
-        depth < 0
+/// Returns whether an empty path, or a null pointer at this address, makes the call act on its directory descriptor.
+fn acts_on_descriptor(call: &Call, address: u64) -> bool {
+    let allows_empty = |flags: usize| call.int(flags) & libc::AT_EMPTY_PATH != 0;
+    match call.number {
+        S::utimensat | S::futimesat if address == 0 => call.int(0) != AT_FDCWD,
+        S::utimensat => allows_empty(3),
+        S::fchownat | S::linkat => allows_empty(4),
+        _ => false,
+    }
+}
+
+/// Returns the flags of a call that opens a file.
+pub(crate) fn open_flags(call: &Call) -> Result<i32, Errno> {
+    Ok(match call.number {
+        S::open => call.int(1),
+        S::openat => call.int(2),
+        S::creat => libc::O_CREAT | libc::O_WRONLY | libc::O_TRUNC,
+        _ => call.memory().half(call.args[2])? as i32,
     })
 }
 
-/// The folder at which a path begins that is an argument of this call; `None` for what a new link leads to.
-fn folder_of(call: &Call, argument: usize) -> Option<i32> {
-    match (call.number, argument) {
-        (S::symlink | S::symlinkat, 0) => None,
-        (S::rename | S::link | S::symlink | S::inotify_add_watch, _) | (_, 0) => Some(libc::AT_FDCWD),
-        _ => Some(call.int(argument - 1)),
+fn open_access(flags: i32) -> (FinalLink, Access) {
+    let has = |flag: i32| flags & flag == flag;
+    let final_link = if has(libc::O_NOFOLLOW) { FinalLink::NoFollow } else { FinalLink::Follow };
+    if has(libc::O_PATH) {
+        (final_link, Access::Read)
+    } else if has(libc::O_TMPFILE) {
+        (final_link, Access::Modify)
+    } else if has(libc::O_CREAT | libc::O_EXCL) {
+        (FinalLink::Never, Access::Create)
+    } else if flags & (libc::O_ACCMODE | libc::O_CREAT | libc::O_TRUNC) != 0 {
+        (final_link, Access::Write)
+    } else {
+        (final_link, Access::Read)
     }
 }
 
-/// Which arguments of a call are paths.
-fn path_arguments(call: S) -> &'static [usize] {
-    match call {
-        // What a symbolic link leads to is found by the kernel, too.
-        S::rename | S::link | S::symlink => &[0, 1],
-        S::renameat | S::renameat2 | S::linkat => &[1, 3],
-        S::symlinkat => &[0, 2],
-        S::openat
-        | S::openat2
-        | S::newfstatat
-        | S::unlinkat
-        | S::mkdirat
-        | S::fchmodat
-        | S::fchownat
-        | S::readlinkat
-        | S::faccessat
-        | S::faccessat2
-        | S::utimensat
-        | S::futimesat
-        | S::statx
-        | S::mknodat
-        | S::inotify_add_watch => &[1],
-        S::fstat | S::ftruncate | S::fallocate | S::fstatfs | S::fchmod | S::fchown => &[],
-        _ => &[0],
-    }
+/// Describes the path arguments of a call. The target of a new symbolic link is plain text, so it is not among them.
+pub(crate) fn path_arguments(call: &Call) -> Result<[Option<PathArgument>; 2], Errno> {
+    use Access::{Create, Modify, Move, Read, RemoveDirectory, Replace, Unlink, Watch, Write};
+    use FinalLink::{Follow, Never, NoFollow};
+
+    let plain = |index, (final_link, access)| Some(PathArgument { dirfd: AT_FDCWD, index, final_link, access });
+    let at = |index: usize, (final_link, access)| {
+        Some(PathArgument { dirfd: call.int(index - 1), index, final_link, access })
+    };
+    let has = |index: usize, flag: i32| call.int(index) & flag != 0;
+    let by_flags = |index| if has(index, libc::AT_SYMLINK_NOFOLLOW) { NoFollow } else { Follow };
+    let first = match call.number {
+        S::rename => return Ok([plain(0, (Never, Move)), plain(1, (Never, Replace))]),
+        S::renameat | S::renameat2 => {
+            let target = match call.number {
+                S::renameat2 if has(4, libc::RENAME_EXCHANGE as i32) => Move,
+                S::renameat2 if has(4, libc::RENAME_NOREPLACE as i32) => Create,
+                _ => Replace,
+            };
+            return Ok([at(1, (Never, Move)), at(3, (Never, target))]);
+        }
+        S::link => return Ok([plain(0, (NoFollow, Modify)), plain(1, (Never, Create))]),
+        S::linkat => {
+            let final_link = if has(4, libc::AT_SYMLINK_FOLLOW) { Follow } else { NoFollow };
+            return Ok([at(1, (final_link, Modify)), at(3, (Never, Create))]);
+        }
+        S::open | S::creat => plain(0, open_access(open_flags(call)?)),
+        S::openat | S::openat2 => at(1, open_access(open_flags(call)?)),
+        S::stat | S::statfs | S::access | S::chdir | S::getxattr | S::listxattr => plain(0, (Follow, Read)),
+        S::lstat | S::readlink | S::lgetxattr | S::llistxattr => plain(0, (NoFollow, Read)),
+        S::faccessat => at(1, (Follow, Read)),
+        S::readlinkat => at(1, (NoFollow, Read)),
+        S::newfstatat | S::faccessat2 => at(1, (by_flags(3), Read)),
+        S::statx => at(1, (by_flags(2), Read)),
+        S::inotify_add_watch => plain(1, (if has(2, libc::IN_DONT_FOLLOW as i32) { NoFollow } else { Follow }, Watch)),
+        S::truncate => plain(0, (Follow, Write)),
+        S::chmod | S::chown | S::utime | S::utimes | S::setxattr | S::removexattr => plain(0, (Follow, Modify)),
+        S::lchown | S::lsetxattr | S::lremovexattr => plain(0, (NoFollow, Modify)),
+        S::fchmodat | S::futimesat => at(1, (Follow, Modify)),
+        S::utimensat => at(1, (by_flags(3), Modify)),
+        S::fchownat => at(1, (by_flags(4), Modify)),
+        S::mkdir | S::mknod => plain(0, (Never, Create)),
+        S::mkdirat | S::mknodat => at(1, (Never, Create)),
+        S::symlink => plain(1, (Never, Create)),
+        S::symlinkat => at(2, (Never, Create)),
+        S::unlink => plain(0, (Never, Unlink)),
+        S::rmdir => plain(0, (Never, RemoveDirectory)),
+        S::unlinkat => at(1, (Never, if has(2, libc::AT_REMOVEDIR) { RemoveDirectory } else { Unlink })),
+        S::fstat | S::fstatfs | S::ftruncate | S::fchmod | S::fchown => None,
+        other => unreachable!("{other} is routed to a path handler but its arguments are not described"),
+    };
+    Ok([first, None])
 }

@@ -173,6 +173,16 @@ impl Engine {
         listed.ok().map(|()| folder)
     }
 
+    /// Returns the directory of `/proc` for which [`Engine::listed_instead`] created the directory at this real path.
+    pub(crate) fn listed_in_place_of(&self, node: NodeId, real: &Path) -> Option<PathBuf> {
+        let name = real.file_name()?.to_str()?;
+        let directory = match name.strip_prefix("task-") {
+            Some(number) => format!("/proc/{number}/task"),
+            None => (name == "proc").then(|| "/proc".to_owned())?,
+        };
+        (real.parent()? == self.nodes[node.0].system_folder()).then(|| directory.into())
+    }
+
     fn list_processes(&mut self, call: &Call, folder: PathBuf) -> std::io::Result<PathBuf> {
         empty(&folder)?;
         for number in self.numbers(call.node) {

@@ -1,62 +1,178 @@
-//! Scripts whose interpreter is in a folder of the node's own: the kernel would look for it on the real machine.
+//! Executes programs and scripts that the kernel would not find on its own, because they are in the node's private file system.
+//!
+//! The kernel copies the path that it executes to the new stack, where its length shifts every address. The engine therefore executes
+//! a symbolic link whose path is the same in every run and in every checkout.
 
-use std::fs::File;
-use std::io::Read;
+use std::ffi::OsStr;
+use std::fs::{self, File};
+use std::io::{self, Read};
+use std::os::unix::ffi::OsStrExt;
+use std::os::unix::fs::symlink;
+use std::path::{Path, PathBuf};
 
+use nix::errno::Errno;
 use nix::libc;
+use nix::unistd::{AccessFlags, Pid, access};
 
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, Fault};
+use crate::engine::node::Node;
 use crate::engine::tasks::After;
+use crate::engine::vfs::{Caller, FinalLink, Resolved, SYSTEM, errno};
+use crate::program::FOLDER;
 
-/// The kernel reads so much of the first line.
-const LINE_BYTES: u64 = 256;
+/// The kernel reads this many bytes of a script's first line.
+const MAX_LINE_BYTES: u64 = 256;
 
-/// No program is started with more arguments than this by such a script.
-const MOST_ARGUMENTS: usize = 256;
+/// The maximum number of interpreters that are scripts themselves, as in Linux.
+const MAX_NESTING: usize = 5;
+
+/// The directory of the symbolic links, inside the node's system directory.
+const LINKS: &str = "programs";
+
+/// Tells how the kernel must be asked to execute a program.
+pub(crate) struct Launch {
+    pub(crate) path: Vec<u8>,
+    /// For a script, these replace `argv[0]`: the interpreter, its optional argument, and the script.
+    pub(crate) interpreter_arguments: Vec<Vec<u8>>,
+}
 
 impl Engine {
     pub(crate) fn handle_program(&mut self, call: &Call) -> Result<Action, Fault> {
-        let [path, arguments, ..] = call.args;
-        let script = call.memory().text(path)?;
-        let Some((interpreter, option)) = interpreter(&self.reached(call, libc::AT_FDCWD, &script)) else {
-            return self.handle_path(call);
-        };
-        let Some(own) = self.own_path(call, &interpreter) else { return self.handle_path(call) };
-        // The interpreter's arguments: its own name, what stands behind it in the script, the script, and the arguments of that.
-        let texts: Vec<Vec<u8>> = [Some(interpreter), option, Some(script)].into_iter().flatten().collect();
-        let mut given = Vec::new();
-        while given.len() < MOST_ARGUMENTS && arguments != 0 {
-            match call.memory().word(arguments + 8 * given.len() as u64)? {
+        let [pathname, argv, ..] = call.args;
+        let path = call.memory().text(pathname)?;
+        let resolve = |path: &[u8]| self.resolve(call, libc::AT_FDCWD, path, FinalLink::Follow);
+        let Some(launch) = self.nodes[call.node.0].plan_launch(&path, resolve)? else { return Ok(Action::Kernel) };
+        let mut kept = Vec::new();
+        while argv != 0 && !launch.interpreter_arguments.is_empty() {
+            match call.memory().word(argv + 8 * kept.len() as u64)? {
                 0 => break,
-                argument => given.push(argument),
+                argument => kept.push(argument),
             }
         }
-        let start = self.node(call).clock.note(&[]);
-        let count = texts.len() + given.len().saturating_sub(1) + 1;
-        let mut place = start + 8 * count as u64;
-        let mut list = Vec::new();
-        let mut bytes = Vec::new();
-        for text in &texts {
-            list.push(place);
-            bytes.extend(text.iter().chain(&[0]));
-            place += text.len() as u64 + 1;
+        let kept = kept.get(1..).unwrap_or_default();
+        let length = encode(&launch, kept, 0).0.len();
+        let start = self.scratch_memory(call, length)?;
+        let (bytes, path_address) = encode(&launch, kept, start);
+        call.memory().write(start, &bytes)?;
+        let argv = if launch.interpreter_arguments.is_empty() { argv } else { start };
+        Ok(Action::Then(call.with(|args| (args[0], args[1]) = (path_address, argv)), After::Restore))
+    }
+
+    /// Returns the address of unused memory in the program. Only very long argument lists need a new mapping.
+    fn scratch_memory(&mut self, call: &Call, length: usize) -> Result<u64, Fault> {
+        if let Ok(address) = self.node(call).clock.try_note(&vec![0; length]) {
+            return Ok(address);
         }
-        list.extend(given.iter().skip(1).chain(&[0]));
-        bytes.extend(own.iter().chain(&[0]));
-        let note: Vec<u8> = list.iter().flat_map(|word| word.to_le_bytes()).chain(bytes).collect();
-        self.node(call).clock.try_note(&note)?;
-        Ok(Action::Then(call.with(|args| (args[0], args[1]) = (place, start)), After::Restore))
+        let (protection, flags) = (libc::PROT_READ | libc::PROT_WRITE, libc::MAP_PRIVATE | libc::MAP_ANONYMOUS);
+        let arguments = [0, length as u64, protection as u64, flags as u64, u64::MAX, 0];
+        let address = self.call_first(call, libc::SYS_mmap as u64, arguments)?;
+        u64::try_from(address).map_err(|_| Errno::E2BIG.into())
     }
 }
 
-/// What the first line of a script names: a program, and all that stands behind it as one argument.
-fn interpreter(script: &std::path::Path) -> Option<(Vec<u8>, Option<Vec<u8>>)> {
-    let mut line = Vec::new();
-    File::open(script).ok()?.take(LINE_BYTES).read_to_end(&mut line).ok()?;
-    let line = line.strip_prefix(b"#!")?.split(|&byte| byte == b'\n').next()?.trim_ascii();
-    let end = line.iter().position(u8::is_ascii_whitespace).unwrap_or(line.len());
-    let (program, rest) = line.split_at(end);
-    let rest = rest.trim_ascii();
-    Some((program.to_vec(), (!rest.is_empty()).then(|| rest.to_vec())))
+/// Lays out an `argv` array, its strings and the path for memory that starts at `start`. Also returns the address of the path.
+fn encode(launch: &Launch, kept_arguments: &[u64], start: u64) -> (Vec<u8>, u64) {
+    let strings_start = start + 8 * (launch.interpreter_arguments.len() + kept_arguments.len() + 1) as u64;
+    let (mut pointers, mut strings) = (Vec::new(), Vec::new());
+    for argument in &launch.interpreter_arguments {
+        pointers.push(strings_start + strings.len() as u64);
+        strings.extend(argument.iter().chain(&[0]));
+    }
+    pointers.extend(kept_arguments.iter().chain(&[0]));
+    let path_address = strings_start + strings.len() as u64;
+    strings.extend(launch.path.iter().chain(&[0]));
+    (pointers.iter().flat_map(|pointer| pointer.to_le_bytes()).chain(strings).collect(), path_address)
+}
+
+impl Node {
+    /// Plans the launch of the first program of a node, which starts in the node's directory.
+    pub(crate) fn plan_first_launch(&self, path: &Path) -> Result<Option<Launch>, Errno> {
+        // The process does not exist yet, and `/proc/0` never does.
+        let caller = Caller { pid: Pid::from_raw(0), tid: Pid::from_raw(0), real_id: &|_| None };
+        let resolve = |path: &[u8]| self.files.resolve(caller, &self.folder, path, FinalLink::Follow);
+        self.plan_launch(path.as_os_str().as_bytes(), resolve)
+    }
+
+    /// Returns `None` if the kernel finds the program and its interpreters by itself.
+    fn plan_launch(
+        &self,
+        path: &[u8],
+        resolve: impl Fn(&[u8]) -> Result<Resolved, Errno>,
+    ) -> Result<Option<Launch>, Errno> {
+        let mut file = resolve(path)?;
+        let mut needs_rewrite = file.needs_rewrite();
+        let mut interpreter_arguments = Vec::new();
+        for depth in 0.. {
+            let Some(line) = read_interpreter_line(&file) else { break };
+            if depth == MAX_NESTING {
+                return Err(Errno::ELOOP);
+            }
+            if depth == 0 {
+                interpreter_arguments.push(path.to_vec());
+            }
+            file = resolve(&line[0])?;
+            needs_rewrite |= file.needs_rewrite();
+            interpreter_arguments.splice(..0, line);
+        }
+        if !needs_rewrite {
+            return Ok(None);
+        }
+        let path = match Path::new(OsStr::from_bytes(path)).file_name() {
+            Some(name) if file.is_regular_file() => {
+                self.link_program(name, &file.path()).map_err(|error| errno(&error))?
+            }
+            // The kernel reports why this is not a program.
+            _ => file.path(),
+        };
+        Ok(Some(Launch { path: path.into_os_string().into_encoded_bytes(), interpreter_arguments }))
+    }
+
+    /// Creates the symbolic link to execute, and returns the path by which the program reaches it. The link's name becomes the process name.
+    fn link_program(&self, name: &OsStr, target: &Path) -> io::Result<PathBuf> {
+        let directory = self.system_folder().join(LINKS);
+        let link = directory.join(name);
+        match fs::read_link(&link) {
+            Ok(current) if current == target => {}
+            Ok(_) => fs::remove_file(&link).and_then(|()| symlink(target, &link))?,
+            Err(_) => fs::create_dir_all(directory).and_then(|()| symlink(target, &link))?,
+        }
+        Ok(self.short_system_path().join(LINKS).join(name))
+    }
+
+    /// Resolves the path of such a link, which a program can learn from `getauxval(AT_EXECFN)`.
+    pub(crate) fn resolve_program_link(&self, path: &[u8]) -> Option<Resolved> {
+        let path = Path::new(OsStr::from_bytes(path.starts_with(FOLDER.as_bytes()).then_some(path)?));
+        let name = path.strip_prefix(self.short_system_path().join(LINKS)).ok()?;
+        let target = fs::read_link(self.system_folder().join(LINKS).join(name)).ok()?;
+        Some(self.files.resolve_logical(self.files.logical_path(&target).0))
+    }
+
+    /// Returns a path to the node's system directory that is short, is the same in every run, and works in the node's processes.
+    pub(crate) fn short_system_path(&self) -> PathBuf {
+        Path::new(FOLDER).join("..").join(SYSTEM).join(&self.machine.name)
+    }
+}
+
+/// Returns the interpreter of an executable script, followed by its argument if there is one. See `execve(2)`.
+fn read_interpreter_line(file: &Resolved) -> Option<Vec<Vec<u8>>> {
+    let path = file.is_regular_file().then(|| file.path())?;
+    let mut start = Vec::new();
+    File::open(&path).ok()?.take(MAX_LINE_BYTES).read_to_end(&mut start).ok()?;
+    let line = start.strip_prefix(b"#!")?.split(|&byte| byte == b'\n' || byte == 0).next()?;
+    access(&path, AccessFlags::X_OK).ok()?;
+    let line = trim_blanks(line);
+    let (interpreter, argument) = line.split_at(line.iter().position(|&byte| is_blank(byte)).unwrap_or(line.len()));
+    let words = [interpreter, trim_blanks(argument)].into_iter().filter(|word| !word.is_empty());
+    (!interpreter.is_empty()).then(|| words.map(<[u8]>::to_vec).collect())
+}
+
+fn is_blank(byte: u8) -> bool {
+    byte == b' ' || byte == b'\t'
+}
+
+fn trim_blanks(text: &[u8]) -> &[u8] {
+    let start = text.iter().position(|&byte| !is_blank(byte)).unwrap_or(text.len());
+    let end = text.iter().rposition(|&byte| !is_blank(byte)).map_or(start, |last| last + 1);
+    &text[start..end]
 }

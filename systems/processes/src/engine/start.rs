@@ -41,10 +41,13 @@ impl Engine {
 
     /// Starts a program on a node, in the node's folder. What it did before comes with the next [`Engine::run`].
     pub fn start(&mut self, node: NodeId, program: &Program) -> Result<(), Error> {
-        let name = program.path.display().to_string();
+        let name = program.host_path().display().to_string();
         let failed = |error: io::Error| Error::NotStarted { program: name.clone(), error };
         let log = self.open_output(node).map_err(failed)?;
         let at = &mut self.nodes[node.0];
+        at.files.mount_directories_of(program).map_err(failed)?;
+        let launch = at.plan_first_launch(&program.path).map_err(|error| failed(error.into()))?;
+        let landlock = at.files.landlock_ruleset();
         at.random = crate::engine::random::stream(self.seed, node.0, at.lives);
         at.lives += 1;
         let mut command = Command::new(&program.path);
@@ -58,10 +61,10 @@ impl Engine {
             None
         };
         let (page, line, file_size_bytes) = (at.clock.page(), self.line.1.as_raw_fd(), self.bounds.written_bytes);
-        let image = Image::new(program).map_err(failed)?;
+        let image = Image::new(program, launch).map_err(failed)?;
         let filter = filter(&image).map_err(failed)?;
         let folder = File::open(&self.nodes[node.0].folder).map_err(failed)?.into();
-        sys::trace(&mut command, Surroundings { folder, page, line, filter, file_size_bytes, image });
+        sys::trace(&mut command, Surroundings { folder, page, line, filter, file_size_bytes, landlock, image });
         // It has closed its copies of our descriptors when it stops for the first time.
         let (pid, stop) = Engine::between_runs(|| {
             let pid = Pid::from_raw(command.spawn()?.id() as i32);

@@ -22,6 +22,7 @@ use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use nix::unistd::Pid;
 use seccompiler::BpfProgram;
 
+use crate::engine::scripts::Launch;
 use crate::engine::siginfo::Siginfo;
 use crate::program::Program;
 
@@ -44,6 +45,8 @@ pub(crate) struct Surroundings {
     pub(crate) filter: BpfProgram,
     /// No file may grow larger.
     pub(crate) file_size_bytes: u64,
+    /// The Landlock ruleset that restricts its writes, if the kernel supports one.
+    pub(crate) landlock: Option<OwnedFd>,
     pub(crate) image: Image,
 }
 
@@ -58,13 +61,19 @@ pub(crate) struct Image {
 
 impl Image {
     /// An `Err` if one of them has a zero in it.
-    pub(crate) fn new(program: &Program) -> io::Result<Image> {
-        let path = CString::new(program.path.as_os_str().as_bytes())?;
+    pub(crate) fn new(program: &Program, launch: Option<Launch>) -> io::Result<Image> {
+        let given_path = program.path.as_os_str().as_bytes().to_vec();
+        let Launch { path, interpreter_arguments: mut first_arguments } =
+            launch.unwrap_or_else(|| Launch { path: given_path.clone(), interpreter_arguments: Vec::new() });
+        if first_arguments.is_empty() {
+            first_arguments.push(given_path);
+        }
+        let path = CString::new(path)?;
         let variables =
             program.environment.iter().map(|(name, value)| [name.as_bytes(), b"=", value.as_bytes()].concat());
         let variables = variables.map(CString::new).collect::<Result<Vec<_>, _>>()?;
         let arguments = program.arguments.iter().map(|argument| CString::new(argument.as_bytes()));
-        let mut texts = vec![path.clone()];
+        let mut texts = first_arguments.into_iter().map(CString::new).collect::<Result<Vec<_>, _>>()?;
         texts.extend(arguments.collect::<Result<Vec<_>, _>>()?);
         let addresses = |texts: &[CString]| texts.iter().map(|text| text.as_ptr() as usize).chain([0]).collect();
         let (arguments, variables_at) = (addresses(&texts), addresses(&variables));
@@ -96,6 +105,11 @@ pub(crate) fn trace(command: &mut Command, around: Surroundings) {
             // out by sessions, and each system call passes it on twice.
             check(libc::setpgid(0, 0))?;
             libc::umask(0o022);
+            if let Some(ruleset) = &around.landlock {
+                check(libc::prctl(libc::PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0))?;
+                // Landlock is only a backstop, so the program still starts if a container forbids the call.
+                libc::syscall(libc::SYS_landlock_restrict_self, ruleset.as_raw_fd(), 0);
+            }
             // What our own caller left open is not for programs. Kernels before 5.11 can't hide it.
             for (first, last) in [(3, FOLDER_FD - 1), (LINE_FD + 1, RawFd::MAX)] {
                 libc::syscall(libc::SYS_close_range, first, last, libc::CLOSE_RANGE_CLOEXEC);

@@ -6,6 +6,7 @@ mod calls;
 mod direct;
 mod faults;
 mod interleave;
+mod isolation;
 mod links;
 mod linux;
 mod redis;

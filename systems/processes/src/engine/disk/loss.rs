@@ -6,9 +6,10 @@ use std::os::unix::fs::{FileExt, MetadataExt};
 use std::path::{Path, PathBuf};
 
 use crate::engine::Engine;
-use crate::engine::disk::syncs::IN_MEMORY;
+use crate::engine::disk::syncs::ON_DISK;
 use crate::engine::ipc::Ipc;
 use crate::engine::node::Node;
+use crate::engine::vfs::MountKind;
 use crate::error::Error;
 use crate::program::NodeId;
 
@@ -33,9 +34,10 @@ impl Engine {
                 gone += restored.map_err(Error::system("cutting back a file"))?;
             }
         }
-        for name in IN_MEMORY {
-            empty(&node.system_folder().join(name), None).map_err(Error::system("emptying a folder in memory"))?;
+        for layer in node.files.private_layers(MountKind::Memory) {
+            empty(layer, None).map_err(Error::system("emptying a folder in memory"))?;
         }
+        node.files.reattach(MountKind::Memory);
         Ok(gone)
     }
 
@@ -43,10 +45,13 @@ impl Engine {
     /// how many bytes are gone.
     pub fn replace_disk(&mut self, node: NodeId) -> Result<u64, Error> {
         let unsynced = self.lose_power(node, 0)?;
-        let node = &self.nodes[node.0];
+        let node = &mut self.nodes[node.0];
         let gone: u64 = node.files()?.iter().map(|(_, found)| found.len()).sum();
         for volume in node.volumes() {
             empty(&volume, Some(node.log_inode)).map_err(Error::system("emptying a node's folder"))?;
+        }
+        for kind in ON_DISK {
+            node.files.reattach(kind);
         }
         Ok(unsynced + gone)
     }
@@ -56,7 +61,10 @@ impl Engine {
     pub fn flip_bit(&mut self, node: NodeId, at_permille: u16, bit: u8) -> Result<bool, Error> {
         let node = &self.nodes[node.0];
         let mut files = node.files()?;
-        files.retain(|(path, _)| path.starts_with(&node.folder));
+        // Temporary files and Python's bytecode cache are not the server's data.
+        let is_temporary = |path: &Path| node.files.private_layers(MountKind::Temporary).any(|it| path.starts_with(it));
+        let is_cache = |path: &Path| path.parent().is_some_and(|directory| directory.ends_with("__pycache__"));
+        files.retain(|(path, _)| path.starts_with(&node.folder) || !is_temporary(path) && !is_cache(path));
         files.sort_by(|(one, _), (other, _)| one.cmp(other));
         let total: u64 = files.iter().map(|(_, found)| found.len()).sum();
         let mut at = total * u64::from(at_permille.min(999)) / 1000;

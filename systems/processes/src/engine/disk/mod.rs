@@ -75,6 +75,12 @@ impl Disk {
         known.resizes(path, found.len(), length, now).map_err(Error::system("reading what a file loses"))
     }
 
+    /// Records a private copy of a host file. Its content and its name are durable, like those of the original.
+    pub(crate) fn add_copy(&mut self, original: &Metadata, copy: &Metadata) {
+        self.inodes.add_copy((original.dev(), original.ino()), (copy.dev(), copy.ino()));
+        self.files.remove(&copy.ino());
+    }
+
     /// A new file without a name was opened.
     pub(crate) fn made_nameless(&mut self, found: &Metadata, wall: Duration) {
         self.inodes.born(found.dev(), found.ino(), wall);

@@ -1,9 +1,7 @@
 //! Calls that make, remove and rename files, followed for the sake of [`crate::engine::disk::names`].
 
-use std::ffi::OsStr;
 use std::fs::{self, File, OpenOptions};
 use std::os::fd::AsRawFd;
-use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::{FileTypeExt, MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 
@@ -16,6 +14,7 @@ use crate::engine::calls::{Action, Call, Fault};
 use crate::engine::disk::content::Content;
 use crate::engine::disk::names::{Act, Change, Kept, Name};
 use crate::engine::node::Node;
+use crate::engine::paths::Translated;
 use crate::engine::tasks::After;
 use crate::error::Error;
 
@@ -41,8 +40,12 @@ pub(crate) enum Begun {
 impl Engine {
     /// Calls that change names.
     pub(crate) fn handle_name(&mut self, call: &Call) -> Result<Action, Fault> {
-        let registers = self.with_own_paths(call)?.unwrap_or(call.entry);
-        let begun = self.begun(call)?;
+        if creates_device(call) {
+            return Err(Errno::EPERM.into());
+        }
+        let Translated { registers, files } = self.translate_paths(call)?;
+        let registers = registers.unwrap_or(call.entry);
+        let begun = self.begun(call, files.map(|file| file.map(|file| file.path())))?;
         if let (S::mkdir | S::mkdirat, Some(Begun::Makes(Place { volume: Some(_), .. }))) = (call.number, &begun)
             && self.node(call).disk.trouble.full
         {
@@ -59,41 +62,24 @@ impl Engine {
     }
 
     /// What the call will do if it succeeds; `None` if it can't, or nobody has to know.
-    fn begun(&mut self, call: &Call) -> Result<Option<Begun>, Fault> {
-        let here = libc::AT_FDCWD;
-        let (folder, path) = match call.number {
-            S::mkdir | S::mknod | S::unlink | S::rmdir | S::creat => (here, 0),
-            S::link | S::symlink => (here, 1),
-            S::mkdirat | S::mknodat | S::unlinkat => (call.int(0), 1),
-            S::symlinkat => (call.int(1), 2),
-            S::linkat => (call.int(2), 3),
-            S::rename => return self.renames(call, (here, 0), (here, 1), false),
-            _ => {
+    fn begun(&mut self, call: &Call, [first, second]: [Option<PathBuf>; 2]) -> Result<Option<Begun>, Fault> {
+        let mut place = |path: Option<PathBuf>| self.place_of(call, &path?);
+        match call.number {
+            S::link | S::linkat => Ok(place(second).map(Begun::Makes)),
+            S::rename | S::renameat | S::renameat2 => {
+                let (Some(from), Some(to)) = (place(first), place(second)) else { return Ok(None) };
                 let exchanges = call.number == S::renameat2 && call.args[4] & u64::from(libc::RENAME_EXCHANGE) != 0;
-                return self.renames(call, (call.int(0), 1), (call.int(2), 3), exchanges);
+                let replaced = if exchanges { None } else { self.keep(call, &to, true)? };
+                Ok(Some(Begun::Renames { from, to, replaced, exchanges }))
             }
-        };
-        let Some(at) = self.place(call, folder, path)? else { return Ok(None) };
-        if !matches!(call.number, S::unlink | S::rmdir | S::unlinkat) {
-            return Ok(Some(Begun::Makes(at)));
+            S::unlink | S::rmdir | S::unlinkat => {
+                let Some(at) = place(first) else { return Ok(None) };
+                let Ok(found) = at.path.symlink_metadata() else { return Ok(None) };
+                let kept = self.keep(call, &at, false)?;
+                Ok(Some(Begun::Removes { at, kept, inode: found.ino() }))
+            }
+            _ => Ok(place(first).map(Begun::Makes)),
         }
-        let Ok(found) = at.path.symlink_metadata() else { return Ok(None) };
-        let kept = self.keep(call, &at, false)?;
-        Ok(Some(Begun::Removes { at, kept, inode: found.ino() }))
-    }
-
-    fn renames(
-        &mut self,
-        call: &Call,
-        from: (i32, usize),
-        to: (i32, usize),
-        exchanges: bool,
-    ) -> Result<Option<Begun>, Fault> {
-        let (Some(from), Some(to)) = (self.place(call, from.0, from.1)?, self.place(call, to.0, to.1)?) else {
-            return Ok(None);
-        };
-        let replaced = if exchanges { None } else { self.keep(call, &to, true)? };
-        Ok(Some(Begun::Renames { from, to, replaced, exchanges }))
     }
 
     /// Keeps what is about to lose its name, if the disk has it.
@@ -114,12 +100,7 @@ impl Engine {
         Ok(Some(kept))
     }
 
-    /// The name that a call's argument is; `None` if its folder is not there.
-    pub(crate) fn place(&mut self, call: &Call, folder: i32, argument: usize) -> Result<Option<Place>, Fault> {
-        let path = self.path_of(call, folder, argument)?;
-        Ok(self.place_of(call, &path))
-    }
-
+    /// Returns the directory entry at a real path, or `None` if its directory does not exist.
     fn place_of(&mut self, call: &Call, path: &Path) -> Option<Place> {
         let (parent, name) = (path.parent()?, path.file_name()?);
         let opened = OpenOptions::new().read(true).custom_flags(libc::O_PATH | libc::O_DIRECTORY).open(parent);
@@ -131,39 +112,12 @@ impl Engine {
         Some(Place { path: reached.join(&name.name), _folder: folder, name, volume })
     }
 
-    /// Where the engine finds what a program means by a path.
-    pub(crate) fn path_of(&self, call: &Call, folder: i32, argument: usize) -> Result<PathBuf, Fault> {
-        let text = call.memory().text(call.args[argument])?;
-        Ok(self.reached(call, folder, &text))
-    }
-
-    /// The same for a path that begins at this folder.
-    pub(crate) fn reached(&self, call: &Call, folder: i32, path: &[u8]) -> PathBuf {
-        let own = self.own_path_from(call, folder, path);
-        let path = Path::new(OsStr::from_bytes(own.as_deref().unwrap_or(path)));
-        let process = PathBuf::from(format!("/proc/{}", call.tid));
-        match path.strip_prefix("/proc/self") {
-            Ok(rest) => process.join(rest),
-            // An absolute path replaces what it is joined to.
-            _ if folder == libc::AT_FDCWD => process.join("cwd").join(path),
-            _ => process.join(format!("fd/{folder}")).join(path),
-        }
-    }
-
-    /// Whether a call that may make files will make one there.
-    pub(crate) fn will_make(&mut self, call: &Call, folder: i32, argument: usize, may: bool) -> Result<bool, Fault> {
-        let mut place = if may { self.place(call, folder, argument)? } else { None };
-        // A link that leads nowhere leads to the new file, over as many others as the kernel follows.
-        for _ in 0..40 {
-            let Some(link) = &place else { break };
-            let Ok(target) = fs::read_link(&link.path) else { break };
-            let path = link.path.parent().unwrap_or(&link.path).join(target);
-            place = if path.exists() { None } else { self.place_of(call, &path) };
-        }
-        let place = place.filter(|place| place.path.symlink_metadata().is_err());
-        let makes = place.is_some();
+    /// Prepares for an `open` that creates the file at this real path, if any. Returns whether the file can be created.
+    pub(crate) fn will_create(&mut self, call: &Call, path: Option<&PathBuf>) -> bool {
+        let place = path.and_then(|path| self.place_of(call, path));
+        let creates = place.is_some();
         self.node(call).disk.begun = place.map(Begun::Makes);
-        Ok(makes)
+        creates
     }
 
     /// Sees to what became of the names.
@@ -211,12 +165,24 @@ impl Engine {
 }
 
 impl Node {
-    /// The filesystem of the node that this real path is in: its disk, `/tmp`, or `/var/tmp`. `None` for those in memory, which a loss of
-    /// power empties, and for what is no node's.
+    /// Returns the index of the [volume](Node::volumes) that contains a real path. Files in memory and shared files are on no volume.
     pub(super) fn volume(&self, path: &Path) -> Option<usize> {
         if path.starts_with(&self.folder) {
             return Some(0);
         }
-        self.volumes().iter().position(|volume| path.starts_with(volume))
+        // The descriptor of a directory can refer to the host's version of it.
+        let (logical, _) = self.files.logical_path(path);
+        let private = self.files.private_layer_of(&logical)?;
+        self.volumes().iter().position(|volume| volume == private)
     }
+}
+
+/// Programs run as an ordinary user, who cannot create device files, even if the engine runs as root.
+fn creates_device(call: &Call) -> bool {
+    let mode = match call.number {
+        S::mknod => call.args[1],
+        S::mknodat => call.args[2],
+        _ => return false,
+    };
+    [libc::S_IFCHR, libc::S_IFBLK].contains(&(mode as u32 & libc::S_IFMT))
 }

@@ -17,14 +17,15 @@ use crate::engine::disk::content::Content;
 use crate::engine::disk::maps;
 use crate::engine::node::Node;
 use crate::engine::tasks::Wait;
+use crate::engine::vfs::{MountKind, SYSTEM};
 use crate::error::Error;
 use crate::program::{NodeId, Trouble};
 
 /// Which stream of the run's seed a node's disk draws from: none of its programs gets there.
 const LUCK: u64 = u64::MAX - 1;
 
-/// The folders that are in memory, by their names among the node's.
-pub(super) const IN_MEMORY: [&str; 2] = ["shm", "lock"];
+/// The kinds of mount whose private files are stored on the node's disk.
+pub(super) const ON_DISK: [MountKind; 3] = [MountKind::Node, MountKind::Temporary, MountKind::Root];
 
 impl Engine {
     /// The wait for the disk, if it takes time and the thread has not waited yet.
@@ -127,19 +128,18 @@ impl Engine {
 }
 
 impl Node {
-    /// The filesystems of the node's disk.
-    pub(super) fn volumes(&self) -> [PathBuf; 3] {
-        let others = self.system_folder();
-        [self.folder.clone(), others.join("tmp"), others.join("var-tmp")]
+    /// Returns the real paths of the file systems on the node's disk, starting with the node's directory. Each has its own journal.
+    pub(super) fn volumes(&self) -> Vec<PathBuf> {
+        ON_DISK.into_iter().flat_map(|kind| self.files.private_layers(kind)).map(Path::to_owned).collect()
     }
 
     /// Whether this real path is in one of the node's filesystems that a loss of power empties.
     pub(crate) fn is_in_memory(&self, path: &Path) -> bool {
-        IN_MEMORY.iter().any(|name| path.starts_with(self.system_folder().join(name)))
+        self.files.private_layers(MountKind::Memory).any(|layer| path.starts_with(layer))
     }
 
     /// Where the node has what is not in its own folder.
     pub(crate) fn system_folder(&self) -> PathBuf {
-        self.folder.with_file_name(".system").join(&self.machine.name)
+        self.folder.with_file_name(SYSTEM).join(&self.machine.name)
     }
 }

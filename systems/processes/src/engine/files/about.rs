@@ -76,9 +76,6 @@ const STATX_MOUNT: usize = 144;
 const DISK: u64 = 0x801;
 const SYSTEM_DISK: u64 = 0x802;
 
-/// The inode of the root, on most filesystems.
-const ROOT: u64 = 2;
-
 /// The inode of `/proc`.
 const PROC: u64 = 1;
 
@@ -110,7 +107,7 @@ impl Engine {
             S::statx => call.args[4],
             _ => call.args[1],
         };
-        let registers = self.with_own_paths(call)?.unwrap_or(call.entry);
+        let registers = self.translated_registers(call)?;
         Ok(Action::Then(registers, After::About { address }))
     }
 
@@ -163,16 +160,18 @@ impl Engine {
             layout.put_device(bytes, shown);
             return layout.put_times(bytes, (Duration::ZERO, self.date), None);
         }
-        if inode == self.root(call) && self.is_own_disk(device) {
-            put(bytes, (layout.inode, 8), ROOT);
-            put(bytes, layout.links, 20);
-            layout.put_size(bytes, libc::S_IFDIR);
-            layout.put_device(bytes, SYSTEM_DISK);
-            return layout.put_times(bytes, (Duration::ZERO, self.date), None);
-        }
         let times = self.node(call).disk.inodes.times(inode);
         let kind = get(bytes, (layout.mode, 2)) as u32 & libc::S_IFMT;
         layout.put_size(bytes, kind);
+        if let Some(original) = self.node(call).disk.inodes.original(device, inode) {
+            // A private copy keeps the identity of the host's file. A link count of 1 means "unknown" for a directory, as on overlayfs.
+            let hidden = self.node(call).disk.names.hidden(inode);
+            let links = if kind == libc::S_IFDIR { 1 } else { get(bytes, layout.links).saturating_sub(hidden) };
+            put(bytes, layout.links, links);
+            put(bytes, (layout.inode, 8), original);
+            layout.put_device(bytes, SYSTEM_DISK);
+            return layout.put_times(bytes, (self.began, self.date), times);
+        }
         // What was there before the run has the same inode in the next one.
         if is_before(time_at(bytes, layout.changed), self.began) && (times.is_none() || !self.is_own_disk(device)) {
             layout.put_device(bytes, SYSTEM_DISK);
@@ -197,17 +196,6 @@ impl Engine {
         fs::metadata(&self.folder).is_ok_and(|found| found.dev() == device)
     }
 
-    /// The real inode of the folder above the node's own, which is in the root for programs.
-    fn root(&mut self, call: &Call) -> u64 {
-        let known = self.node(call).disk.inodes.root;
-        if known != 0 {
-            return known;
-        }
-        let found = fs::metadata(&self.folder).map_or(0, |found| found.ino());
-        self.node(call).disk.inodes.root = found;
-        found
-    }
-
     /// The number of a file that the kernel makes up: it gives another one each time that it does.
     fn made_up_inode(&self, call: &Call) -> u64 {
         let (folder, argument) = match call.number {
@@ -224,7 +212,7 @@ impl Engine {
             number => format!("/proc/{}/fd/{number}", call.tid),
         };
         let folder = fs::read_link(folder).unwrap_or_default();
-        let folder = self.shown(call.node, &folder).unwrap_or(folder);
+        let folder = self.visible_path(call.node, &folder);
         hash(folder.join(OsStr::from_bytes(&text)).as_os_str().as_bytes())
     }
 }

@@ -2,7 +2,6 @@
 
 use std::fs::Metadata;
 use std::os::unix::fs::MetadataExt;
-use std::path::PathBuf;
 use std::time::Duration;
 
 use nix::errno::Errno;
@@ -15,26 +14,15 @@ use crate::engine::tasks::After;
 
 impl Engine {
     pub(super) fn handle_change(&mut self, call: &Call) -> Result<Action, Fault> {
-        if call.number == S::truncate {
-            self.leave_name(call, libc::AT_FDCWD, &call.memory().text(call.args[0])?);
+        if matches!(call.number, S::fchmod | S::fchown) {
+            self.reopen_privately(call, call.int(0))?;
         }
+        let registers = self.translated_registers(call)?;
         if matches!(call.number, S::truncate | S::ftruncate) {
-            let (path, now) = (self.changed_path(call)?, self.now);
+            let (path, now) = (self.real_path_of(call)?, self.now);
             self.node(call).disk.resizes(&path, call.args[1], now)?;
         }
-        let registers = self.with_own_paths(call)?.unwrap_or(call.entry);
         Ok(Action::Then(registers, After::Follow(changed)))
-    }
-
-    /// Where the engine finds the file that the call is about.
-    fn changed_path(&self, call: &Call) -> Result<PathBuf, Fault> {
-        let open = |number: i32| Ok(PathBuf::from(format!("/proc/{}/fd/{number}", call.tid)));
-        match call.number {
-            S::ftruncate | S::fchmod | S::fchown => open(call.int(0)),
-            S::utimensat if call.args[1] == 0 => open(call.int(0)),
-            S::utimensat | S::futimesat | S::fchmodat | S::fchownat => self.path_of(call, call.int(0), 1),
-            _ => self.path_of(call, libc::AT_FDCWD, 0),
-        }
     }
 }
 
@@ -42,9 +30,10 @@ fn changed(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, Fault> 
     if result != 0 {
         return Ok(result);
     }
-    let path = engine.changed_path(call)?;
-    // A symbolic link that leads nowhere has no times that anybody asks for.
-    let Ok(found) = path.metadata() else { return Ok(result) };
+    let path = engine.real_path_of(call)?;
+    // The only link left to follow is one in `/proc` that stands for a descriptor.
+    let found = if path.starts_with("/proc") { path.metadata() } else { path.symlink_metadata() };
+    let Ok(found) = found else { return Ok(result) };
     let wall = engine.wall(call);
     let disk = &mut engine.node(call).disk;
     match call.number {

@@ -9,7 +9,8 @@ use std::path::{Path, PathBuf};
 use nix::libc;
 
 use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, Fault};
+use crate::engine::calls::{Action, Call};
+use crate::engine::processor::Registers;
 use crate::engine::tasks::{After, ThreadId, Wait};
 use crate::program::NodeId;
 
@@ -33,18 +34,18 @@ struct Waiting {
 
 impl Engine {
     /// What becomes of the open of a FIFO; `None` if the file is none, or the call does not wait.
-    pub(super) fn open_fifo(&mut self, call: &Call, path: PathBuf, flags: i32) -> Result<Option<Action>, Fault> {
+    pub(super) fn open_fifo(&mut self, call: &Call, registers: Registers, path: PathBuf, flags: i32) -> Option<Action> {
         let access = flags & libc::O_ACCMODE;
         let is_fifo = |found: &fs::Metadata| found.file_type().is_fifo();
-        let Some(found) = path.metadata().ok().filter(is_fifo) else { return Ok(None) };
+        let found = path.metadata().ok().filter(is_fifo)?;
         if access == libc::O_RDWR || flags & libc::O_NONBLOCK != 0 {
-            return Ok(None);
+            return None;
         }
         let (inode, writes) = (found.ino(), access == libc::O_WRONLY);
         let waiting = Waiting { path, inode, writes };
         if !self.has_other_end(call.node, &waiting) {
             self.node(call).disk.fifos.waiting.insert(call.thread, waiting);
-            return Ok(Some(Action::Wait(Wait::Until(may_open), None)));
+            return Some(Action::Wait(Wait::Until(may_open), None));
         }
         let fifos = &mut self.node(call).disk.fifos;
         fifos.waiting.remove(&call.thread);
@@ -52,12 +53,11 @@ impl Engine {
         if let Ok(both) = open(&waiting.path, true, true) {
             fifos.held.insert(inode, both);
         }
-        let registers = self.with_own_paths(call)?.unwrap_or(call.entry);
         let opened = After::Follow(|engine, call, result| {
             engine.has_end(call, result as i32);
             Ok(result)
         });
-        Ok(Some(Action::Then(registers, opened)))
+        Some(Action::Then(registers, opened))
     }
 
     /// A program has opened an end. If it reads and the one who writes still waits, the engine has that end until then.

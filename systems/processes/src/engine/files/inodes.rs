@@ -10,8 +10,8 @@ pub(crate) struct Inodes {
     numbers: BTreeMap<(u64, u64), u64>,
     last: u64,
     times: BTreeMap<u64, Times>,
-    /// The real inode of the cluster's folder, once it is known.
-    pub(super) root: u64,
+    /// The inode of the host's file for each private copy, by the copy's device and inode.
+    originals: BTreeMap<(u64, u64), u64>,
     /// When the cluster began, by the clocks of its machines.
     pub(crate) date: Duration,
 }
@@ -40,7 +40,25 @@ impl Inodes {
     /// A new file has the inode, which may have been that of another.
     pub(crate) fn born(&mut self, device: u64, inode: u64, now: Duration) {
         self.numbers.remove(&(device, inode));
+        self.originals.remove(&(device, inode));
         self.times.insert(inode, Times { born: now, modified: now, accessed: now, changed: now });
+    }
+
+    /// Records that a new file is the private copy of a host file, so that it keeps the same number. Both are a device and an inode.
+    pub(crate) fn add_copy(&mut self, original: (u64, u64), copy: (u64, u64)) {
+        self.numbers.remove(&copy);
+        self.originals.remove(&copy);
+        self.times.remove(&copy.1);
+        // A host file only has a number of the node if it changed after the run began.
+        match self.numbers.get(&original) {
+            Some(&number) => self.numbers.insert(copy, number),
+            None => self.originals.insert(copy, original.1),
+        };
+    }
+
+    /// Returns the inode of the host's file if this file is a private copy.
+    pub(crate) fn original(&self, device: u64, inode: u64) -> Option<u64> {
+        self.originals.get(&(device, inode)).copied()
     }
 
     /// The content changed.

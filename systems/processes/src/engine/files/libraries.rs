@@ -2,11 +2,9 @@
 //! that finds no such instructions in the processor, and asks the kernel.
 
 use std::collections::BTreeMap;
-use std::ffi::OsStr;
 use std::fs;
 use std::io;
 use std::ops::Range;
-use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
@@ -30,8 +28,7 @@ pub(crate) type Copies = BTreeMap<PathBuf, Option<PathBuf>>;
 
 impl Engine {
     /// The library to open in the place of this one, if it is one that draws numbers by itself.
-    pub(super) fn without_own_numbers(&mut self, call: &Call, path: &[u8]) -> Option<PathBuf> {
-        let path = Path::new(OsStr::from_bytes(path));
+    pub(super) fn without_own_numbers(&mut self, call: &Call, path: &Path) -> Option<PathBuf> {
         if !path.file_name()?.to_str()?.starts_with(NAME) {
             return None;
         }

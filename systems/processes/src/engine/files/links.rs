@@ -1,96 +1,88 @@
-//! `readlink`: where the kernel tells of a file's real path, programs see one that is the same in every run, and leads there too.
+//! Handles `readlink`. Links in `/proc` contain real paths, which are replaced with the paths that programs know.
 
+use std::fs;
+use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
-use nix::libc;
 use nix::unistd::Pid;
 use syscalls::Sysno as S;
 
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, Fault};
-use crate::engine::output::{LOG, OUTPUT};
-use crate::engine::paths::{NODE, SHARED};
+use crate::engine::output::{OUTPUT, VISIBLE_LOG};
 use crate::engine::tasks::After;
-use crate::program::{FOLDER, NodeId};
+use crate::program::NodeId;
 
 impl Engine {
     pub(super) fn handle_link(&mut self, call: &Call) -> Result<Action, Fault> {
-        let argument = usize::from(call.number == S::readlinkat);
-        let path = call.memory().text(call.args[argument])?;
+        Ok(Action::Then(self.translated_registers(call)?, After::Follow(translate_target)))
+    }
+
+    /// Returns the target that programs see for a link in `/proc`.
+    fn visible_target(&mut self, call: &Call, link: &Path) -> Option<PathBuf> {
         let (process, thread) = (self.process(call).number, self.threads[&call.thread].number);
-        let own = match &*path {
-            b"/proc/self" => process.to_string(),
-            b"/proc/thread-self" => format!("{process}/task/{thread}"),
-            _ => {
-                let registers = self.with_own_paths(call)?.unwrap_or(call.entry);
-                return Ok(Action::Then(registers, After::Follow(read)));
+        match link.to_str()? {
+            "/proc/self" => return Some(process.to_string().into()),
+            "/proc/thread-self" => return Some(format!("{process}/task/{thread}").into()),
+            _ => {}
+        }
+        let target = fs::read_link(link).ok()?;
+        if target.is_absolute() {
+            return Some(self.visible_path(call.node, &target));
+        }
+        // A pipe or a socket is named after its inode, as in `pipe:[1234]`.
+        let (kind, inode) = target.to_str()?.strip_suffix(']')?.split_once(":[")?;
+        inode.parse::<u64>().ok()?;
+        let metadata = link.metadata().ok()?;
+        Some(format!("{kind}:[{}]", self.node(call).disk.inodes.number(metadata.dev(), metadata.ino())).into())
+    }
+
+    /// Returns the path by which the programs of a node know the file at a real path.
+    pub(crate) fn visible_path(&self, node: NodeId, real: &Path) -> PathBuf {
+        if let Some(directory) = self.listed_in_place_of(node, real) {
+            return directory;
+        }
+        let (files, system) = (&self.nodes[node.0].files, self.nodes[node.0].system_folder());
+        let (logical, _) = files.logical_path(real);
+        match logical.strip_prefix(system).map(Path::to_string_lossy) {
+            Ok(name) if name == OUTPUT => VISIBLE_LOG.into(),
+            // A generated file, such as `_proc_meminfo`.
+            Ok(name) if name.starts_with('_') => name.replace('_', "/").into(),
+            _ if logical.starts_with("/proc") => self.with_visible_ids(&logical),
+            _ => match logical.strip_prefix(&self.folder) {
+                Ok(below_cluster) => Path::new("/").join(below_cluster),
+                Err(_) => files.visible_path(logical),
+            },
+        }
+    }
+
+    /// Replaces the real process and thread ids in a path below `/proc`.
+    fn with_visible_ids(&self, real: &Path) -> PathBuf {
+        let mut visible = PathBuf::new();
+        for name in real {
+            let is_id = visible.as_os_str() == "/proc" || visible.ends_with("task");
+            let tid = name.to_str().filter(|_| is_id).and_then(|name| name.parse().ok()).map(Pid::from_raw);
+            match tid.and_then(|tid| self.threads.get(self.tids.get(&tid)?)) {
+                Some(thread) => visible.push(thread.number.to_string()),
+                None => visible.push(name),
             }
-        };
-        let shown = &own.as_bytes()[..own.len().min(call.args[argument + 2] as usize)];
-        call.memory().write(call.args[argument + 1], shown)?;
-        Ok(Action::Answer(shown.len() as i64))
+        }
+        visible
     }
 }
 
-/// The kernel wrote where the link leads.
-fn read(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, Fault> {
-    let argument = if call.number == S::readlink { 1 } else { 2 };
-    let Ok(count) = usize::try_from(result) else { return Ok(result) };
-    let real = call.memory().bytes(call.args[argument], count)?;
-    let real = String::from_utf8_lossy(&real).into_owned();
-    let nameless = real.strip_suffix(']').and_then(|real| real.split_once(":["));
-    let shown = match nameless {
-        // A pipe or a socket is called by its inode.
-        Some((kind, _)) => {
-            let folder = if call.number == S::readlink { libc::AT_FDCWD } else { call.int(0) };
-            let Ok(found) = engine.path_of(call, folder, argument - 1)?.metadata() else { return Ok(result) };
-            format!("{kind}:[{}]", engine.node(call).disk.inodes.number(found.dev(), found.ino())).into()
-        }
-        None => match engine.shown(call.node, Path::new(&real)) {
-            Some(shown) => shown,
-            None => return Ok(result),
-        },
-    };
-    let shown = shown.as_os_str().as_encoded_bytes();
-    let shown = &shown[..shown.len().min(call.args[argument + 1] as usize)];
-    call.memory().write(call.args[argument], shown)?;
-    Ok(shown.len() as i64)
-}
-
-impl Engine {
-    /// What programs of a node call a file; `None` if that is its real path.
-    pub(crate) fn shown(&self, node: NodeId, real: &Path) -> Option<PathBuf> {
-        let at = &self.nodes[node.0];
-        if let Ok(below) = real.strip_prefix(FOLDER) {
-            // A program made this link, and its path was changed so that the kernel finds it.
-            let above = below.strip_prefix("..").map(|above| self.folder.join(above));
-            return self.shown(node, &above.unwrap_or_else(|_| at.folder.join(below)));
-        }
-        if let Ok(below) = real.strip_prefix("/proc") {
-            let mut parts = below.components();
-            let number = parts.next()?.as_os_str().to_str()?.parse().ok()?;
-            let thread = self.threads.get(self.tids.get(&Pid::from_raw(number))?)?;
-            return Some(Path::new("/proc").join(thread.number.to_string()).join(parts));
-        }
-        if let Ok(below) = real.strip_prefix(&at.folder) {
-            return Some(Path::new(NODE).join(below).components().collect());
-        }
-        if let Ok(below) = real.strip_prefix(at.system_folder()) {
-            let shared = |(shown, name): &(&str, &str)| Some(Path::new(shown).join(below.strip_prefix(name).ok()?));
-            if let Some(shown) = SHARED.iter().find_map(shared) {
-                return Some(shown.components().collect());
-            }
-            if below == Path::new(OUTPUT) {
-                return Some(Path::new(NODE).join(LOG));
-            }
-            // a file of the system that is the node's own
-            let name = below.to_string_lossy();
-            if name.starts_with('_') {
-                return Some(name.replace('_', "/").into());
-            }
-        }
-        // What is above a node's folder is in the root.
-        real.strip_prefix(&self.folder).ok().map(|below| Path::new("/").join(below))
+/// Replaces the target that the kernel returned for a link in `/proc`.
+fn translate_target(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, Fault> {
+    if result < 0 {
+        return Ok(result);
     }
+    let link = engine.real_path_of(call)?;
+    let target = link.starts_with("/proc").then(|| engine.visible_target(call, &link)).flatten();
+    let Some(target) = target else { return Ok(result) };
+    let buf = if call.number == S::readlink { 1 } else { 2 };
+    let target = target.as_os_str().as_bytes();
+    let target = &target[..target.len().min(call.args[buf + 1] as usize)];
+    call.memory().write(call.args[buf], target)?;
+    Ok(target.len() as i64)
 }

@@ -4,7 +4,7 @@
 //! go meanwhile.
 
 use std::fs::{self, FileType};
-use std::os::unix::fs::{DirEntryExt, FileTypeExt, MetadataExt};
+use std::os::unix::fs::{FileTypeExt, MetadataExt};
 use std::path::{Path, PathBuf};
 
 use nix::errno::Errno;
@@ -17,6 +17,7 @@ use crate::engine::calls::{Action, Call, Fault};
 use crate::engine::descriptors::Kind;
 use crate::engine::files::about::is_made_up;
 use crate::engine::sys::{FOLDER_FD, LINE_FD};
+use crate::engine::vfs::Layer;
 
 /// One file: its place, its inode, its kind and its name.
 type Entry = (u64, u64, u8, Vec<u8>);
@@ -30,7 +31,6 @@ impl Engine {
         let start = lseek(&copy, 0, Whence::SeekCur)? as u64;
         let mut entries = self.entries(call)?;
         entries.retain(|entry| entry.0 > start);
-        entries.sort();
         let (mut bytes, mut last) = (Vec::new(), start);
         // Names with the same place come together: the next call begins behind them.
         for same in entries.chunk_by(|one, other| one.0 == other.0) {
@@ -55,33 +55,39 @@ impl Engine {
         let path = PathBuf::from(format!("/proc/{}/fd/{}", call.tid, call.int(0)));
         let device = path.metadata().map_err(errno)?.dev();
         let real = fs::read_link(&path).map_err(errno)?;
+        let node = &self.nodes[call.node.0];
+        // Directories of the cluster that are in no private layer are generated, so their real inodes differ from run to run.
+        let is_in_cluster = real.starts_with(&self.folder);
         let mut entries = Vec::new();
         for (place, name) in (1..).zip([".", ".."]) {
             let inode = path.join(name).metadata().map_err(errno)?.ino();
-            entries.push((place, inode, libc::DT_DIR, name.as_bytes().to_vec()));
+            entries.push(((place, inode, libc::DT_DIR, name.as_bytes().to_vec()), is_in_cluster));
         }
-        let is_own = real.starts_with(&self.folder);
-        let output = self.node(call).log_inode;
-        for entry in fs::read_dir(&path).map_err(errno)? {
-            let entry = entry.map_err(errno)?;
-            if is_own && entry.ino() == output {
+        let is_generated = self.listed_in_place_of(call.node, &real).is_some();
+        for (name, listed) in node.files.list(&path, &real).map_err(errno)? {
+            let is_private = listed.layer == Layer::Private || is_generated;
+            if is_private && listed.inode == node.log_inode {
                 continue;
             }
-            let name = entry.file_name().into_encoded_bytes();
-            // What has ended meanwhile has no kind any more.
-            let Ok(kind) = entry.file_type() else { continue };
-            let Some(name) = self.listed(call, &real, name) else { continue };
-            entries.push((place(&name), entry.ino(), kind_of(kind), name));
+            let Some(name) = self.listed(call, &real, name.into_encoded_bytes()) else { continue };
+            entries.push(((place(&name), listed.inode, kind_of(listed.file_type), name), is_private));
         }
-        entries.sort();
-        for (place, inode, ..) in &mut entries {
-            if is_made_up(device) {
-                *inode = *place;
-            } else if is_own {
-                *inode = self.node(call).disk.inodes.number(device, *inode);
-            }
-        }
-        Ok(entries)
+        entries.sort_by(|((one, .., one_name), _), ((other, .., other_name), _)| {
+            (one, one_name).cmp(&(other, other_name))
+        });
+        let private_device = self.folder.metadata().map_err(errno)?.dev();
+        let inodes = &mut self.node(call).disk.inodes;
+        let with_visible_inode = |((place, inode, kind, name), is_private): (Entry, bool)| {
+            let inode = if is_private {
+                inodes.original(private_device, inode).unwrap_or_else(|| inodes.number(private_device, inode))
+            } else if is_made_up(device) {
+                place
+            } else {
+                inode
+            };
+            (place, inode, kind, name)
+        };
+        Ok(entries.into_iter().map(with_visible_inode).collect())
     }
 
     /// A name in this folder as programs see it; `None` for processes of others, and for what the engine has open in a program.

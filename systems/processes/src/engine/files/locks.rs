@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use nix::libc;
+use syscalls::Sysno as S;
 
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, Fault};
@@ -20,13 +21,28 @@ pub(crate) struct Trying {
     next: Duration,
 }
 
+/// The commands of `fcntl` that take or test a lock or a lease.
+const LOCK_COMMANDS: [i32; 7] = [
+    libc::F_GETLK,
+    libc::F_SETLK,
+    libc::F_SETLKW,
+    libc::F_OFD_GETLK,
+    libc::F_OFD_SETLK,
+    libc::F_OFD_SETLKW,
+    libc::F_SETLEASE,
+];
+
 /// Where a `struct flock` has the process that holds the lock.
 const OWNER: u64 = 24;
 
 impl Engine {
     pub(crate) fn handle_lock(&mut self, call: &Call) -> Result<Action, Fault> {
-        match call.int(1) {
-            libc::F_GETLK => Ok(Action::Then(call.entry, After::Follow(found))),
+        let command = (call.number == S::fcntl).then(|| call.int(1));
+        if command.is_none_or(|command| LOCK_COMMANDS.contains(&command)) {
+            self.reopen_for_lock(call)?;
+        }
+        match command {
+            Some(libc::F_GETLK) => Ok(Action::Then(call.entry, After::Follow(found))),
             _ => self.handle_descriptor(call),
         }
     }

@@ -10,6 +10,8 @@
 //! | where links lead | `links` |
 //! | libraries that programs get a changed copy of | `libraries` |
 //! | locks | `locks` |
+//! | devices that may be opened | `devices` |
+//! | descriptors that move to a private copy | `reopen` |
 //! | news of files | `news` |
 //! | free space | `space` |
 //! | which files of this machine are read | `sources` |
@@ -17,6 +19,7 @@
 mod about;
 mod changes;
 mod copies;
+pub(crate) mod devices;
 pub(crate) mod fifos;
 pub(crate) mod inodes;
 pub(crate) mod libraries;
@@ -25,6 +28,7 @@ mod listing;
 pub(crate) mod locks;
 pub(crate) mod news;
 pub(crate) mod open;
+mod reopen;
 mod sources;
 mod space;
 
@@ -59,7 +63,7 @@ impl Engine {
     /// Where the program is, by a name that is the same in every run.
     fn working_folder(&mut self, call: &Call) -> Result<Action, Fault> {
         let real = fs::read_link(format!("/proc/{}/cwd", call.tid)).map_err(|_| Errno::ENOENT)?;
-        let shown = self.shown(call.node, &real).unwrap_or(real);
+        let shown = self.visible_path(call.node, &real);
         let shown = [shown.as_os_str().as_encoded_bytes(), &[0]].concat();
         if shown.len() as u64 > call.args[1] {
             return Err(Errno::ERANGE.into());

@@ -3,8 +3,6 @@
 use std::fs;
 use std::os::unix::fs::MetadataExt;
 
-use nix::libc;
-
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, Fault};
 
@@ -14,12 +12,14 @@ const EVENT_BYTES: usize = 16;
 impl Engine {
     /// A program wants to know what happens to a file.
     pub(super) fn watch_file(&mut self, call: &Call) -> Result<Action, Fault> {
-        if let Ok(found) = self.path_of(call, libc::AT_FDCWD, 1)?.metadata()
+        let translated = self.translate_paths(call)?;
+        if let [Some(file), _] = &translated.files
+            && let Ok(found) = file.path().symlink_metadata()
             && !found.is_dir()
         {
             self.node(call).disk.watched.insert(found.ino());
         }
-        self.handle_path(call)
+        Ok(translated.into_action())
     }
 }
 

@@ -2,8 +2,9 @@
 
 use std::fs::{self, File};
 use std::io::{self, Write};
+use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::{FileExt, MetadataExt};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use nix::errno::Errno;
 use nix::libc;
@@ -12,7 +13,12 @@ use syscalls::Sysno as S;
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, Fault};
 use crate::engine::files::space::mounts;
+use crate::engine::paths::{Translated, open_flags, path_arguments};
 use crate::engine::tasks::After;
+use crate::engine::vfs::Access;
+
+/// The directories that contain generated files.
+const SYSTEM_DIRECTORIES: [&str; 3] = ["/proc", "/sys", "/etc"];
 
 /// A file that programs find in the place of the machine's.
 #[derive(Debug)]
@@ -22,41 +28,66 @@ pub(crate) struct MadeUp {
     content: String,
 }
 
+/// The offset of the `resolve` flags in the `open_how` argument of `openat2`.
+const RESOLVE_FLAGS: u64 = 16;
+
 impl Engine {
     pub(super) fn handle_open(&mut self, call: &Call) -> Result<Action, Fault> {
-        let (folder, argument) = match call.number {
-            S::open | S::creat => (libc::AT_FDCWD, 0),
-            _ => (call.int(0), 1),
-        };
-        let path = call.memory().text(call.args[argument])?;
-        self.leave_name(call, folder, &path);
-        let whole =
-            self.path_from_root(call, folder, &path).map(|from| from.path.into_os_string().into_encoded_bytes());
-        let whole = whole.as_ref().unwrap_or(&path);
-        // A machine of the cluster has no terminal.
-        if whole == b"/dev/tty" {
-            return Err(Errno::ENXIO.into());
+        let arguments = path_arguments(call)?;
+        let argument = arguments[0].expect("every call that opens a file has a path");
+        let path = call.memory().text(call.args[argument.index])?;
+        // Most generated files are opened by their plain name, which need not exist on the host.
+        if let Some(action) = self.open_generated(call, argument.index, &path)? {
+            return Ok(action);
         }
-        let name = String::from_utf8_lossy(whole);
-        if let Some(folder) = self.listed_instead(call, &name) {
-            let note = self.node(call).clock.note(&[folder.as_os_str().as_encoded_bytes(), &[0]].concat());
-            return Ok(Action::Then(call.with(|args| args[argument] = note), After::Restore));
+        let file = self.resolve_argument(call, argument, &path)?;
+        if file.logical.as_os_str().as_bytes() != path
+            && SYSTEM_DIRECTORIES.iter().any(|it| file.logical.starts_with(it))
+        {
+            let visible = self.visible_path(call.node, &file.logical);
+            if file.file_type().is_some()
+                && let Some(action) = self.open_generated(call, argument.index, visible.as_os_str().as_bytes())?
+            {
+                return Ok(action);
+            }
         }
-        if let Some(copy) = self.without_own_numbers(call, whole) {
-            self.reads(call, folder, argument, &path)?;
-            let note = self.node(call).clock.note(&[copy.as_os_str().as_encoded_bytes(), &[0]].concat());
-            return Ok(Action::Then(call.with(|args| args[argument] = note), After::Restore));
+        let flags = open_flags(call)?;
+        if flags & libc::O_PATH == 0 {
+            self.check_device(call, &file)?;
         }
-        let content = mounts(whole).or_else(|| self.instead_of(call, &name));
-        let Some(content) = content else {
-            return self.open_file(call, folder, argument, &path);
-        };
-        let name = name.replace('/', "_");
-        let file = self.folder.join(".system").join(&self.node(call).machine.name).join(name);
+        self.record_source(&file);
+        if argument.access == Access::Read
+            && file.is_regular_file()
+            && let Some(copy) = self.without_own_numbers(call, &file.path())
+        {
+            return self.open_instead(call, argument.index, &copy, After::Restore);
+        }
+        let file = self.prepare_access(call, file, argument.access)?;
+        if call.number == S::openat2 && file.needs_rewrite() && call.memory().word(call.args[2] + RESOLVE_FLAGS)? != 0 {
+            // The restrictions would apply to the wrong path. Callers fall back to `openat`, as on kernels before 5.6.
+            return Err(Errno::ENOSYS.into());
+        }
+        let real = file.path();
+        let creates = flags & libc::O_CREAT != 0 && file.file_type().is_none();
+        let translated = self.rewrite_paths(call, arguments, [Some(file), None])?;
+        self.open_file(call, translated, real, flags, creates)
+    }
+
+    /// Opens the generated version of a system file or directory. Returns `None` if the path has no generated version.
+    fn open_generated(&mut self, call: &Call, argument: usize, path: &[u8]) -> Result<Option<Action>, Fault> {
+        let name = String::from_utf8_lossy(path);
+        if let Some(directory) = self.listed_instead(call, &name) {
+            return self.open_instead(call, argument, &directory, After::Restore).map(Some);
+        }
+        let Some(content) = mounts(path).or_else(|| self.instead_of(call, &name)) else { return Ok(None) };
+        let file = self.node(call).system_folder().join(name.replace('/', "_"));
         let inode = self.make_up(call, &file, content).map_err(|_| Errno::EIO)?;
-        let path = [file.as_os_str().as_encoded_bytes(), &[0]].concat();
-        let note = self.node(call).clock.note(&path);
-        Ok(Action::Then(call.with(|args| args[argument] = note), After::MadeUp { inode }))
+        self.open_instead(call, argument, &file, After::MadeUp { inode }).map(Some)
+    }
+
+    fn open_instead(&mut self, call: &Call, argument: usize, real: &Path, after: After) -> Result<Action, Fault> {
+        let note = self.node(call).clock.try_note(&[real.as_os_str().as_bytes(), &[0]].concat())?;
+        Ok(Action::Then(call.with(|args| args[argument] = note), after))
     }
 
     /// Writes a file that programs find in the place of the machine's, and says its inode.
@@ -79,31 +110,28 @@ impl Engine {
         Ok(found.ino())
     }
 
-    fn open_file(&mut self, call: &Call, folder: i32, argument: usize, text: &[u8]) -> Result<Action, Fault> {
-        let flags = match call.number {
-            S::open => call.int(1),
-            S::openat => call.int(2),
-            S::creat => libc::O_CREAT | libc::O_WRONLY | libc::O_TRUNC,
-            _ => call.memory().half(call.args[2])? as i32,
-        };
-        if self.node(call).disk.fifos.are_there {
-            let path = self.path_of(call, folder, argument)?;
-            if let Some(action) = self.open_fifo(call, path, flags)? {
-                return Ok(action);
-            }
+    fn open_file(
+        &mut self,
+        call: &Call,
+        translated: Translated,
+        real: PathBuf,
+        flags: i32,
+        creates: bool,
+    ) -> Result<Action, Fault> {
+        let registers = translated.registers.unwrap_or(call.entry);
+        if self.node(call).disk.fifos.are_there
+            && let Some(action) = self.open_fifo(call, registers, real.clone(), flags)
+        {
+            return Ok(action);
         }
-        let makes = self.will_make(call, folder, argument, flags & libc::O_CREAT != 0)?;
-        if !makes && flags & libc::O_TRUNC == 0 && flags & libc::O_TMPFILE != libc::O_TMPFILE {
-            if flags & libc::O_ACCMODE == libc::O_RDONLY {
-                self.reads(call, folder, argument, text)?;
-            }
-            return self.handle_path(call);
+        let creates = self.will_create(call, creates.then_some(&real));
+        if !creates && flags & libc::O_TRUNC == 0 && flags & libc::O_TMPFILE != libc::O_TMPFILE {
+            return Ok(translated.into_action());
         }
-        if !makes && flags & libc::O_TRUNC != 0 {
-            let (path, now) = (self.path_of(call, folder, argument)?, self.now);
-            self.node(call).disk.resizes(&path, 0, now)?;
+        if !creates && flags & libc::O_TRUNC != 0 {
+            let now = self.now;
+            self.node(call).disk.resizes(&real, 0, now)?;
         }
-        let registers = self.with_own_paths(call)?.unwrap_or(call.entry);
         let opened = After::Follow(|engine, call, result| {
             engine.opened(call, result);
             Ok(result)

@@ -2,14 +2,11 @@
 
 use std::os::unix::fs::MetadataExt;
 
-use nix::libc;
-use syscalls::Sysno as S;
-
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, Fault};
 use crate::engine::files::about::is_made_up;
-use crate::engine::paths::NODE;
 use crate::engine::tasks::After;
+use crate::engine::vfs::NODE;
 
 /// Every node has a disk of 64 GiB, of which half is in use before its programs write anything.
 const BLOCKS: u64 = 16 << 20;
@@ -52,7 +49,7 @@ pub(super) fn mounts(path: &[u8]) -> Option<String> {
 
 impl Engine {
     pub(super) fn handle_space(&mut self, call: &Call) -> Result<Action, Fault> {
-        let registers = self.with_own_paths(call)?.unwrap_or(call.entry);
+        let registers = self.translated_registers(call)?;
         Ok(Action::Then(registers, After::Follow(rewrite_answer)))
     }
 
@@ -68,10 +65,7 @@ fn rewrite_answer(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, 
     if result != 0 {
         return Ok(result);
     }
-    let path = match call.number {
-        S::fstatfs => format!("/proc/{}/fd/{}", call.tid, call.int(0)).into(),
-        _ => engine.path_of(call, libc::AT_FDCWD, 0)?,
-    };
+    let path = engine.real_path_of(call)?;
     let Ok(found) = path.metadata() else { return Ok(result) };
     let real = path.canonicalize().unwrap_or_default();
     // What the kernel makes up has no space at all.

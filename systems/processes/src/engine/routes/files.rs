@@ -7,7 +7,7 @@ use crate::engine::Engine;
 
 #[rustfmt::skip]
 pub(super) const KERNEL: &[S] = &[
-    lseek, pread64, preadv, fchdir, fadvise64, readahead, fgetxattr, fsetxattr, flistxattr, fremovexattr,
+    lseek, pread64, preadv, fchdir, fadvise64, readahead, fgetxattr, flistxattr,
     // descriptors
     dup, pipe, pipe2, eventfd, eventfd2, inotify_init, inotify_init1, inotify_rm_watch,
 ];
@@ -16,14 +16,15 @@ pub(super) const KERNEL: &[S] = &[
 pub(super) const ROUTES: &[(Handler, &[S])] = &[
     (Engine::handle_transfer, &[read, readv, preadv2, write, writev, pwrite64, pwritev, pwritev2, sendfile, splice, tee, vmsplice,
         copy_file_range]),
-    (Engine::handle_descriptor, &[close, close_range, dup2, dup3, ioctl, flock]),
-    (Engine::handle_lock, &[fcntl]),
+    (Engine::handle_descriptor, &[close, close_range, dup2, dup3, ioctl]),
+    (Engine::handle_lock, &[fcntl, flock]),
     (Engine::handle_file, &[getcwd, open, openat, openat2, creat, fsync, fdatasync, sync, syncfs, sync_file_range, msync, truncate, ftruncate,
         fallocate, stat, lstat, fstat, newfstatat, statx, statfs, fstatfs, getdents, getdents64, utime, utimes, utimensat,
         futimesat, inotify_add_watch, mmap, readlink, readlinkat, chmod, fchmod, fchmodat, chown, lchown, fchown, fchownat]),
     (Engine::handle_name, &[mkdir, mkdirat, mknod, mknodat, rmdir, rename, renameat, renameat2, link, linkat, symlink, symlinkat, unlink,
         unlinkat]),
-    (Engine::handle_path, &[access, faccessat, faccessat2, chdir, getxattr,
-        lgetxattr, listxattr, llistxattr, setxattr, lsetxattr, removexattr, lremovexattr]),
+    (Engine::handle_access, &[access, faccessat, faccessat2]),
+    (Engine::handle_path, &[chdir, getxattr, lgetxattr, listxattr, llistxattr, setxattr, lsetxattr, removexattr, lremovexattr]),
+    (Engine::handle_descriptor_attribute, &[fsetxattr, fremovexattr]),
     (Engine::handle_program, &[execve]),
 ];

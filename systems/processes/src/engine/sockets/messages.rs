@@ -116,8 +116,11 @@ impl Engine {
         if self.stays(inode) {
             self.settle_loopback(call)?;
         }
-        if call.number == S::recvfrom && call.args[4] != 0 && !self.sockets.by_inode.contains_key(&inode) {
-            return Ok(Action::Then(call.entry, After::Follow(unix::named)));
+        if matches!(call.number, S::recvfrom | S::recvmsg)
+            && !self.sockets.by_inode.contains_key(&inode)
+            && unix::address_destination(call)?.0 != 0
+        {
+            return self.receive_unix_address(call);
         }
         // The kernel would name the engine as the sender, and TCP names nobody.
         let names = call.number == S::recvfrom && call.args[4] != 0 && self.sockets.by_inode.contains_key(&inode);

@@ -10,7 +10,7 @@
 //! | `messages`, `places` | `send` and `recv` |
 //! | `udp`, `netlink`, `inbox` | messages with borders |
 //! | `interfaces` | what `ioctl` tells of them |
-//! | `unix` | names of sockets that are files |
+//! | `unix` | private addresses of Unix sockets |
 
 pub(crate) mod addresses;
 mod connect;
@@ -24,7 +24,7 @@ mod places;
 pub(crate) mod ports;
 mod supported;
 mod udp;
-mod unix;
+pub(crate) mod unix;
 
 use std::net::{IpAddr, SocketAddr};
 use std::os::fd::AsRawFd;
@@ -60,14 +60,12 @@ impl Engine {
                 && matches!(call.number, S::accept | S::accept4);
             return match call.number {
                 _ if waits => match self.wait_for_input(call)? {
-                    Action::Kernel => Ok(Action::Then(call.entry, After::Follow(unix::named))),
+                    Action::Kernel => self.receive_unix_address(call),
                     wait => Ok(wait),
                 },
                 S::bind | S::connect => self.handle_unix_address(call),
                 S::setsockopt | S::getsockopt => Ok(options::handle_unix_option(call)),
-                S::getsockname | S::getpeername | S::accept | S::accept4 => {
-                    Ok(Action::Then(call.entry, After::Follow(unix::named)))
-                }
+                S::getsockname | S::getpeername | S::accept | S::accept4 => self.receive_unix_address(call),
                 _ => Ok(Action::Kernel),
             };
         };

@@ -1,8 +1,13 @@
-//! Unix sockets, which are the kernel's: where their names are files, these may be in a folder of the node's own.
+//! Keeps the addresses of Unix sockets private to a node. See `unix(7)`.
+//!
+//! The kernel implements the sockets, but it never sees the address that a program chose. A path is resolved in the node's private file
+//! system, and an abstract name is replaced with one that is unique on the host. Addresses that the kernel returns are translated back.
 
-use std::ffi::OsStr;
-use std::os::unix::ffi::OsStrExt;
-use std::path::Path;
+use std::collections::BTreeMap;
+use std::fs;
+use std::io;
+use std::os::unix::fs::symlink;
+use std::path::{Path, PathBuf};
 
 use nix::errno::Errno;
 use nix::libc;
@@ -10,83 +15,228 @@ use syscalls::Sysno as S;
 
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, Fault};
+use crate::engine::node::Node;
 use crate::engine::processor::Registers;
+use crate::engine::sockets::addresses::write_address;
+use crate::engine::sockets::places::Header;
 use crate::engine::tasks::After;
+use crate::engine::vfs::{Access, FinalLink, errno};
 
-/// The longest address: its family, and a path of 108 bytes.
-const LONGEST_BYTES: usize = 110;
+/// The size of a `sockaddr_un`: the address family, and a `sun_path` of 108 bytes.
+const ADDRESS_BYTES: usize = 110;
+const FAMILY: [u8; 2] = (libc::AF_UNIX as u16).to_le_bytes();
 
-/// How long a `msghdr` is, which begins with the address and the length of the name.
-const HEADER_BYTES: usize = 56;
+/// The offsets of `msg_namelen` and `msg_controllen` in a `msghdr`, which starts with `msg_name` and ends with `msg_flags`.
+const NAME_LENGTH: u64 = 8;
+const CONTROL_LENGTH: u64 = 40;
 
-impl Engine {
-    /// `bind` and `connect` of a socket whose name may be a file.
-    pub(crate) fn handle_unix_address(&mut self, call: &Call) -> Result<Action, Fault> {
-        let [_, address, length, ..] = call.args;
-        let Some(name) = self.own_name(call, address, length)? else { return Ok(Action::Kernel) };
-        let note = self.node(call).clock.try_note(&name)?;
-        Ok(Action::Then(call.with(|args| (args[1], args[2]) = (note, name.len() as u64)), After::Restore))
+/// The directory of symbolic links that keep the paths of sockets short, inside the node's system directory.
+const LINKS: &str = "s";
+
+/// The translations of a node's socket names. A name is the content of `sun_path`, without the null byte that ends a path.
+#[derive(Debug, Default)]
+pub(crate) struct UnixNames {
+    /// The kernel's name for each abstract name that programs use.
+    abstract_names: BTreeMap<Vec<u8>, Vec<u8>>,
+    /// The name that programs see for each name of the kernel.
+    visible_names: BTreeMap<Vec<u8>, Vec<u8>>,
+    /// The number of the symbolic link to each real directory that contains sockets.
+    directories: BTreeMap<PathBuf, usize>,
+}
+
+impl UnixNames {
+    fn kernel_abstract_name(&mut self, name: &[u8], unique_prefix: &str) -> Vec<u8> {
+        if let Some(known) = self.abstract_names.get(name) {
+            return known.clone();
+        }
+        let kernel_name = format!("\0{unique_prefix}/{}", self.abstract_names.len()).into_bytes();
+        self.abstract_names.insert(name.to_vec(), kernel_name.clone());
+        self.visible_names.insert(kernel_name.clone(), name.to_vec());
+        kernel_name
     }
 
-    /// The registers for a message to such a socket, if the kernel would look for it elsewhere.
-    pub(super) fn addressed(&mut self, call: &Call) -> Result<Option<Registers>, Fault> {
-        let (address, length) = match call.number {
-            S::sendto => (call.args[4], call.args[5]),
-            S::sendmsg => (call.memory().word(call.args[1])?, u64::from(call.memory().half(call.args[1] + 8)?)),
-            _ => return Ok(None),
-        };
-        if address == 0 {
-            return Ok(None);
+    fn visible_name(&mut self, kernel_name: &[u8]) -> Vec<u8> {
+        if kernel_name.starts_with(&[0]) && !self.visible_names.contains_key(kernel_name) {
+            // The kernel picked a random name of five hexadecimal digits ("autobind"). Programs get a deterministic one.
+            let mut names = (self.abstract_names.len()..).map(|number| format!("\0{number:05x}").into_bytes());
+            let name = names.find(|name| !self.abstract_names.contains_key(name)).expect("the range is unbounded");
+            self.abstract_names.insert(name.clone(), kernel_name.to_vec());
+            self.visible_names.insert(kernel_name.to_vec(), name);
         }
-        let Some(name) = self.own_name(call, address, length)? else { return Ok(None) };
-        let clock = &self.node(call).clock;
-        let length = name.len() as u64;
-        if call.number == S::sendto {
-            let note = clock.try_note(&name)?;
-            return Ok(Some(call.with(|args| (args[4], args[5]) = (note, length))));
-        }
-        // The same `msghdr` with another name, which stands behind it.
-        let mut header = call.memory().bytes(call.args[1], HEADER_BYTES)?;
-        let note = clock.note(&header);
-        header[..8].copy_from_slice(&(note + HEADER_BYTES as u64).to_le_bytes());
-        header[8..12].copy_from_slice(&(length as u32).to_le_bytes());
-        clock.try_note(&[header, name].concat())?;
-        Ok(Some(call.with(|args| args[1] = note)))
-    }
-
-    /// The address by which the kernel finds a socket in a folder of the node's own; `None` if it is the one that the program has.
-    fn own_name(&self, call: &Call, address: u64, length: u64) -> Result<Option<Vec<u8>>, Errno> {
-        let bytes = call.memory().bytes(address, (length as usize).min(LONGEST_BYTES))?;
-        let (family, path) = bytes.split_at_checked(2).ok_or(Errno::EINVAL)?;
-        let path = path.split(|&byte| byte == 0).next().unwrap_or_default();
-        if family != (libc::AF_UNIX as u16).to_le_bytes() || path.is_empty() {
-            return Ok(None);
-        }
-        let own = self.own_path_from(call, libc::AT_FDCWD, path);
-        Ok(own.map(|own| [family, &own, &[0]].concat()))
+        self.visible_names.get(kernel_name).map_or(kernel_name, Vec::as_slice).to_vec()
     }
 }
 
-/// The kernel returned the name of a socket: programs see that by which they know it, which is never longer.
-pub(super) fn named(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, Fault> {
-    let (address, length) = match call.number {
-        S::recvfrom => (call.args[4], call.args[5]),
-        _ => (call.args[1], call.args[2]),
-    };
-    if result < 0 || address == 0 {
+impl Node {
+    /// Returns a name for the socket at this real path, which may be too long for `sun_path`.
+    fn short_socket_path(&mut self, real: &Path) -> io::Result<Vec<u8>> {
+        let (Some(directory), Some(file_name)) = (real.parent(), real.file_name()) else {
+            return Err(Errno::ENOENT.into());
+        };
+        let count = self.unix_names.directories.len();
+        let number = self.unix_names.directories.get(directory).copied().unwrap_or(count);
+        if number == count {
+            let links = self.system_folder().join(LINKS);
+            fs::create_dir_all(&links)?;
+            let link = links.join(number.to_string());
+            // A cluster directory that is used again still has the links of the previous run.
+            fs::remove_file(&link).or_else(|error| if link.is_symlink() { Err(error) } else { Ok(()) })?;
+            symlink(directory, link)?;
+            self.unix_names.directories.insert(directory.to_owned(), number);
+        }
+        let path = self.short_system_path().join(LINKS).join(number.to_string()).join(file_name);
+        Ok(path.into_os_string().into_encoded_bytes())
+    }
+}
+
+impl Engine {
+    /// Handles `bind` and `connect` on a Unix socket.
+    pub(crate) fn handle_unix_address(&mut self, call: &Call) -> Result<Action, Fault> {
+        let [_, addr, addrlen, ..] = call.args;
+        let Some(address) = self.kernel_address(call, addr, addrlen)? else { return Ok(Action::Kernel) };
+        let note = self.node(call).clock.try_note(&address)?;
+        Ok(Action::Then(call.with(|args| (args[1], args[2]) = (note, address.len() as u64)), After::Restore))
+    }
+
+    /// Returns the registers for a send on a Unix socket, if its destination must be translated.
+    pub(super) fn addressed(&mut self, call: &Call) -> Result<Option<Registers>, Fault> {
+        let memory = call.memory();
+        let (addr, addrlen) = match call.number {
+            S::sendto => (call.args[4], call.args[5]),
+            S::sendmsg => (memory.word(call.args[1])?, u64::from(memory.half(call.args[1] + NAME_LENGTH)?)),
+            _ => return self.check_unaddressed(call).map(|()| None),
+        };
+        if addr == 0 {
+            return Ok(None);
+        }
+        let Some(address) = self.kernel_address(call, addr, addrlen)? else { return Ok(None) };
+        let clock = &self.node(call).clock;
+        if call.number == S::sendto {
+            let note = clock.try_note(&address)?;
+            return Ok(Some(call.with(|args| (args[4], args[5]) = (note, address.len() as u64))));
+        }
+        let header = memory.bytes(call.args[1], Header::BYTES as usize)?;
+        let note = clock.note(&[]);
+        clock.try_note(&with_name(header, note, &address))?;
+        Ok(Some(call.with(|args| args[1] = note)))
+    }
+
+    /// Refuses a `sendmmsg` that names destinations, because these are not translated.
+    fn check_unaddressed(&mut self, call: &Call) -> Result<(), Fault> {
+        let [_, msgvec, vlen, ..] = call.args;
+        for index in 0..vlen.min(libc::UIO_MAXIOV as u64) {
+            if call.memory().word(msgvec + index * Header::MANY_BYTES)? != 0 {
+                self.lacks(call.node, "sendmmsg with addresses of Unix sockets");
+                return Err(Errno::EOPNOTSUPP.into());
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the address to give to the kernel, or `None` if the program's address needs no translation.
+    fn kernel_address(&mut self, call: &Call, addr: u64, addrlen: u64) -> Result<Option<Vec<u8>>, Fault> {
+        let length = addrlen as u32 as usize;
+        if !(FAMILY.len()..=ADDRESS_BYTES).contains(&length) {
+            return Ok(None);
+        }
+        let address = call.memory().bytes(addr, length)?;
+        let Some(name) = parse_name(&address) else { return Ok(None) };
+        if name.starts_with(&[0]) {
+            let unique_prefix = format!("{}/unix/{}", self.sockets.prefix, call.node.0);
+            return Ok(Some(format_address(&self.node(call).unix_names.kernel_abstract_name(name, &unique_prefix))));
+        }
+        let binds = call.number == S::bind;
+        let file =
+            self.resolve(call, libc::AT_FDCWD, name, if binds { FinalLink::Never } else { FinalLink::Follow })?;
+        if binds && file.file_type().is_some() {
+            return Err(Errno::EADDRINUSE.into());
+        }
+        let file = self.prepare_access(call, file, if binds { Access::Create } else { Access::Read })?;
+        if !file.needs_rewrite() {
+            return Ok(None);
+        }
+        let node = self.node(call);
+        let kernel_name = node.short_socket_path(&file.path()).map_err(|error| errno(&error))?;
+        if FAMILY.len() + kernel_name.len() >= ADDRESS_BYTES {
+            return Err(Errno::ENAMETOOLONG.into());
+        }
+        if binds {
+            node.unix_names.visible_names.insert(kernel_name.clone(), name.to_vec());
+        }
+        Ok(Some(format_address(&kernel_name)))
+    }
+
+    /// Runs a call that returns the address of a Unix socket. The kernel writes to the engine's memory, where no address is truncated.
+    pub(super) fn receive_unix_address(&mut self, call: &Call) -> Result<Action, Fault> {
+        let (addr, _) = address_destination(call)?;
+        if addr == 0 {
+            return Ok(Action::Then(call.entry, After::Restore));
+        }
+        let header = match call.number {
+            S::recvmsg => call.memory().bytes(call.args[1], Header::BYTES as usize)?,
+            _ => vec![0; Header::BYTES as usize],
+        };
+        let clock = &self.node(call).clock;
+        let note = clock.note(&[]);
+        clock.note(&with_name(header, note, &[0; ADDRESS_BYTES]));
+        let destination = (note + Header::BYTES, note + NAME_LENGTH);
+        let registers = call.with(|args| match call.number {
+            S::recvmsg => args[1] = note,
+            S::recvfrom => (args[4], args[5]) = destination,
+            _ => (args[1], args[2]) = destination,
+        });
+        Ok(Action::Then(registers, After::Follow(return_address)))
+    }
+}
+
+/// Gives the program the visible form of the address that the kernel returned.
+fn return_address(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, Fault> {
+    if result < 0 {
         return Ok(result);
     }
-    let memory = call.memory();
-    let bytes = memory.bytes(address, (memory.half(length)? as usize).min(LONGEST_BYTES))?;
-    let Some((family, path)) = bytes.split_at_checked(2) else { return Ok(result) };
-    let path = path.split(|&byte| byte == 0).next().unwrap_or_default();
-    if family == (libc::AF_UNIX as u16).to_le_bytes()
-        && !path.is_empty()
-        && let Some(shown) = engine.shown(call.node, Path::new(OsStr::from_bytes(path)))
-    {
-        let shown = [family, shown.as_os_str().as_bytes(), &[0]].concat();
-        memory.write(address, &shown)?;
-        memory.write(length, &(shown.len() as u32).to_le_bytes())?;
+    let (memory, node) = (call.memory(), engine.node(call));
+    let note = node.clock.note(&[]);
+    let length = (memory.half(note + NAME_LENGTH)? as usize).min(ADDRESS_BYTES);
+    let mut address = memory.bytes(note + Header::BYTES, length)?;
+    if let Some(name) = parse_name(&address) {
+        address = format_address(&node.unix_names.visible_name(name));
     }
+    if call.number == S::recvmsg {
+        let outputs = memory.bytes(note + CONTROL_LENGTH, (Header::BYTES - CONTROL_LENGTH) as usize)?;
+        memory.write(call.args[1] + CONTROL_LENGTH, &outputs)?;
+    }
+    let (addr, addrlen) = address_destination(call)?;
+    write_address(memory, addr, addrlen, memory.half(addrlen)?, &address)?;
     Ok(result)
+}
+
+/// Returns the pointers to the address and to its length, for a call that returns an address.
+pub(super) fn address_destination(call: &Call) -> Result<(u64, u64), Errno> {
+    Ok(match call.number {
+        S::recvmsg => (call.memory().word(call.args[1])?, call.args[1] + NAME_LENGTH),
+        S::recvfrom => (call.args[4], call.args[5]),
+        _ => (call.args[1], call.args[2]),
+    })
+}
+
+/// Returns a `msghdr` for the memory at `start`, followed by the address that it points to.
+fn with_name(mut header: Vec<u8>, start: u64, address: &[u8]) -> Vec<u8> {
+    header[..8].copy_from_slice(&(start + Header::BYTES).to_le_bytes());
+    header[8..12].copy_from_slice(&(address.len() as u32).to_le_bytes());
+    header.extend(address);
+    header
+}
+
+/// Returns the name in a `sockaddr_un`, or `None` for an unnamed socket and for other address families.
+fn parse_name(address: &[u8]) -> Option<&[u8]> {
+    match address.strip_prefix(&FAMILY)? {
+        [] => None,
+        name @ [0, ..] => Some(name),
+        path => path.split(|&byte| byte == 0).next(),
+    }
+}
+
+fn format_address(name: &[u8]) -> Vec<u8> {
+    let terminator: &[u8] = if name.starts_with(&[0]) { &[] } else { &[0] };
+    [&FAMILY, name, terminator].concat()
 }

@@ -1,0 +1,44 @@
+//! Decides which of the host's devices a program may open.
+
+use std::fs;
+use std::os::unix::fs::FileTypeExt;
+
+use nix::errno::Errno;
+
+use crate::engine::Engine;
+use crate::engine::calls::Call;
+use crate::engine::vfs::{MountKind, Resolved};
+
+/// The devices through which a program cannot affect the host.
+pub(crate) const HARMLESS_DEVICES: [&str; 6] =
+    ["/dev/null", "/dev/zero", "/dev/full", "/dev/random", "/dev/urandom", "/dev/ptmx"];
+
+/// The directory of pseudoterminals, which also contains the user's terminal.
+pub(crate) const TERMINALS: &str = "/dev/pts";
+
+impl Engine {
+    /// Refuses to open a device that could affect the host, such as a disk or the user's terminal.
+    pub(super) fn check_device(&self, call: &Call, file: &Resolved) -> Result<(), Errno> {
+        let is_device = file.file_type().is_some_and(|kind| kind.is_char_device() || kind.is_block_device());
+        if !is_device || self.nodes[call.node.0].files.mount_kind(&file.logical) == MountKind::Shared {
+            return Ok(());
+        }
+        let path = file.logical.to_str().unwrap_or_default();
+        match path.strip_prefix(TERMINALS).and_then(|rest| rest.strip_prefix('/')) {
+            Some(index) if index == "ptmx" || self.has_terminal(call, index) => Ok(()),
+            None if HARMLESS_DEVICES.contains(&path) => Ok(()),
+            // A node has no controlling terminal.
+            None if path == "/dev/tty" => Err(Errno::ENXIO),
+            _ => Err(Errno::EACCES),
+        }
+    }
+
+    /// Returns whether a process of the caller's node holds the master side of this pseudoterminal.
+    fn has_terminal(&self, call: &Call, index: &str) -> bool {
+        let line = format!("tty-index:\t{index}");
+        let processes = self.processes.values().filter(|process| process.node == call.node);
+        let directories = processes.filter_map(|process| fs::read_dir(format!("/proc/{}/fdinfo", process.pid)).ok());
+        let mut descriptions = directories.flatten().flatten().filter_map(|file| fs::read_to_string(file.path()).ok());
+        descriptions.any(|description| description.lines().any(|other| other == line))
+    }
+}

@@ -1,0 +1,197 @@
+//! Copies host files to the private layer before a system call modifies them.
+//!
+//! A copy is invisible to programs and counts as durable. The system call then acts on the copy, so the disk model treats it like any
+//! other file: a power loss restores the content that was overwritten and the names that were removed since the last sync.
+
+use std::fs::{self, File, FileTimes, Metadata, Permissions};
+use std::io;
+use std::os::unix::fs::{MetadataExt, PermissionsExt, symlink};
+use std::path::Path;
+
+use nix::errno::Errno;
+use nix::unistd::{AccessFlags, access};
+
+use super::lookup::Entry;
+use super::{FileSystem, Layer, MountKind, Resolved, contains, errno};
+
+/// What a system call is about to do with a path.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Access {
+    Read,
+    /// Watches the file for changes, which will happen in the private layer.
+    Watch,
+    /// Modifies the content of a file, or creates the file.
+    Write,
+    /// Modifies the permissions, owner, times, attributes or link count of a file or directory.
+    Modify,
+    /// Creates a directory entry, and fails if the entry exists.
+    Create,
+    Unlink,
+    RemoveDirectory,
+    /// Moves a file or a whole directory to another name.
+    Move,
+    /// Replaces the file or empty directory, if there is one, with a file that is moved there.
+    Replace,
+}
+
+/// The files that were copied for one system call.
+#[derive(Debug)]
+pub(crate) struct Copies {
+    /// The metadata of each original and of its copy.
+    pub(crate) files: Vec<(Metadata, Metadata)>,
+    /// The number of bytes that may still be copied. Copying more fails with `EDQUOT`.
+    pub(crate) budget_bytes: u64,
+}
+
+impl Copies {
+    pub(crate) fn new(budget_bytes: u64) -> Copies {
+        Copies { files: Vec::new(), budget_bytes }
+    }
+}
+
+impl FileSystem {
+    /// Returns the file on which the kernel can perform the access without modifying the host. An error is the result of the system call.
+    pub(crate) fn prepare(&mut self, file: Resolved, access: Access, copies: &mut Copies) -> Result<Resolved, Errno> {
+        let access = match (self.mount_kind(&file.logical), access) {
+            _ if file.is_blocked => return Ok(file),
+            (MountKind::Node, _) if file.logical.parent() != Some(Path::new("/")) => return Ok(file),
+            (MountKind::Shared, _) | (MountKind::Kernel, Access::Read | Access::Watch) => return Ok(file),
+            (_, Access::Create) if file.entry.file_type.is_some() => return Err(Errno::EEXIST),
+            (MountKind::Kernel, _) if self.is_process_file(&file.logical) => return Ok(file),
+            (MountKind::Kernel, _) if file.entry.file_type.is_none() => return Err(Errno::ENOENT),
+            (MountKind::Kernel, _) => return Err(Errno::EACCES),
+            (_, Access::Read) if is_unreadable_host_directory(&file) => Access::Modify,
+            (_, Access::Read) => return Ok(file),
+            (_, access) => access,
+        };
+        if !self.copy_for(&file, access, copies)? {
+            return Ok(file);
+        }
+        let entry = Entry { layer: Layer::Private, ..file.entry };
+        Ok(Resolved { real: self.real_path(&file.logical, Layer::Private), entry, ..file })
+    }
+
+    /// Copies everything that the access needs. Returns whether the access must now go to the private layer.
+    fn copy_for(&mut self, file: &Resolved, access: Access, copies: &mut Copies) -> Result<bool, Errno> {
+        let Resolved { logical, entry, .. } = file;
+        let Some(file_type) = entry.file_type else {
+            if matches!(access, Access::Write | Access::Create | Access::Replace) {
+                self.copy_parent(logical, copies)?;
+            }
+            return Ok(true);
+        };
+        let removes_name = matches!(access, Access::RemoveDirectory | Access::Move | Access::Replace);
+        if file_type.is_dir() && removes_name && (self.is_busy(logical) || file.suffix.ends_with(b".")) {
+            return Err(if access == Access::RemoveDirectory && !self.is_busy(logical) {
+                Errno::EINVAL
+            } else {
+                Errno::EBUSY
+            });
+        }
+        if !entry.exists_in(Layer::Host) {
+            return Ok(false);
+        }
+        let copied = match access {
+            Access::Write | Access::Unlink if file_type.is_dir() => return Err(Errno::EISDIR),
+            Access::Write if file_type.is_symlink() => return Err(Errno::ELOOP),
+            Access::RemoveDirectory if !file_type.is_dir() => return Err(Errno::ENOTDIR),
+            Access::RemoveDirectory | Access::Replace if file_type.is_dir() && !self.is_empty(logical, *entry)? => {
+                return Err(Errno::ENOTEMPTY);
+            }
+            Access::Modify | Access::Watch if file_type.is_dir() => self.copy_directory(logical, copies),
+            _ if file_type.is_dir() || file_type.is_file() || file_type.is_symlink() => {
+                self.copy_parent(logical, copies).and_then(|()| self.detach(logical, access, copies))
+            }
+            // The caller decides which devices may be opened.
+            Access::Write | Access::Watch => return Ok(false),
+            _ => Err(Errno::EPERM),
+        };
+        copied.map(|()| true)
+    }
+
+    /// Returns whether a directory must stay in place because it is or contains a mount point, the project or the cluster.
+    fn is_busy(&self, logical: &Path) -> bool {
+        let mut fixed = self.mounts.iter().map(|mount| &mount.point).chain(&self.project).chain([&self.cluster]);
+        fixed.any(|path| contains(logical, path))
+    }
+
+    fn is_empty(&self, logical: &Path, entry: Entry) -> Result<bool, Errno> {
+        Ok(self.list_merged(logical, entry).map_err(|error| errno(&error))?.is_empty())
+    }
+
+    fn copy_parent(&self, logical: &Path, copies: &mut Copies) -> Result<(), Errno> {
+        logical.parent().map_or(Ok(()), |parent| self.copy_directory(parent, copies))
+    }
+
+    /// Creates the private directory for a host directory and for its parents. The host's entries stay visible in them.
+    fn copy_directory(&self, logical: &Path, copies: &mut Copies) -> Result<(), Errno> {
+        let entry = self.lookup(logical, None);
+        if !entry.is_directory() {
+            return Err(if entry.file_type.is_some() { Errno::ENOTDIR } else { Errno::ENOENT });
+        }
+        if entry.layer == Layer::Host {
+            self.copy_parent(logical, copies)?;
+            self.copy(logical, Access::Modify, copies).map_err(|error| errno(&error))?;
+        }
+        Ok(())
+    }
+
+    /// Copies a file, or a directory with everything in it, and ignores the host's version from now on. The parent must be private.
+    fn detach(&mut self, logical: &Path, access: Access, copies: &mut Copies) -> Result<(), Errno> {
+        let entry = self.lookup(logical, None);
+        if !entry.exists_in(Layer::Host) {
+            return Ok(());
+        }
+        if entry.layer == Layer::Host {
+            self.copy(logical, access, copies).map_err(|error| errno(&error))?;
+        }
+        if entry.is_directory() {
+            let children = self.list_merged(logical, entry).map_err(|error| errno(&error))?;
+            children.keys().try_for_each(|name| self.detach(&logical.join(name), access, copies))?;
+        }
+        self.detached.insert(logical.to_owned());
+        Ok(())
+    }
+
+    /// Copies one file, symbolic link or directory, without the directory's entries.
+    fn copy(&self, logical: &Path, access: Access, copies: &mut Copies) -> io::Result<()> {
+        let (original, target) = (logical.symlink_metadata()?, self.real_path(logical, Layer::Private));
+        if original.is_symlink() {
+            symlink(fs::read_link(logical)?, &target)?;
+        } else {
+            // The node owns its copies and may write everywhere, whichever user runs the engine.
+            let (copy, owner_permissions) = if original.is_dir() {
+                fs::create_dir(&target)?;
+                (File::open(&target)?, 0o700)
+            } else if original.is_file() {
+                copies.budget_bytes = copies.budget_bytes.checked_sub(original.len()).ok_or(Errno::EDQUOT)?;
+                (copy_content(logical, &target)?, if access == Access::Write { 0o600 } else { 0o400 })
+            } else {
+                return Err(Errno::EPERM.into());
+            };
+            copy.set_permissions(Permissions::from_mode(original.mode() & 0o1777 | owner_permissions))?;
+            let modified = original.modified()?;
+            copy.set_times(FileTimes::new().set_modified(modified).set_accessed(modified))?;
+        }
+        copies.files.push((original, target.symlink_metadata()?));
+        Ok(())
+    }
+}
+
+fn copy_content(original: &Path, target: &Path) -> io::Result<File> {
+    let mut source = File::open(original)?;
+    let mut copy = File::create_new(target)?;
+    if let Err(error) = io::copy(&mut source, &mut copy) {
+        // A partial copy would hide the original.
+        fs::remove_file(target)?;
+        return Err(error);
+    }
+    Ok(copy)
+}
+
+/// Packages install data directories such as `/var/lib/redis` for another user. The node gets an empty directory in their place.
+fn is_unreadable_host_directory(file: &Resolved) -> bool {
+    file.entry.layer == Layer::Host
+        && file.entry.is_directory()
+        && access(&file.real, AccessFlags::R_OK | AccessFlags::X_OK) == Err(Errno::EACCES)
+}

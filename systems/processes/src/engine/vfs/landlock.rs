@@ -1,0 +1,36 @@
+//! A second line of defense: the kernel refuses writes outside the node's own directories. See `landlock(7)`.
+
+use std::os::fd::OwnedFd;
+use std::path::PathBuf;
+
+use landlock::{
+    ABI, AccessFs, CompatLevel, Compatible, Ruleset, RulesetAttr, RulesetCreatedAttr, RulesetError, path_beneath_rules,
+};
+
+use super::{FileSystem, MountKind, SYSTEM};
+use crate::engine::files::devices::{HARMLESS_DEVICES, TERMINALS};
+
+impl FileSystem {
+    /// Returns the ruleset for a program of this node, or `None` if the kernel has no usable Landlock.
+    pub(crate) fn landlock_ruleset(&self) -> Option<OwnedFd> {
+        self.create_ruleset().ok().flatten()
+    }
+
+    fn create_ruleset(&self) -> Result<Option<OwnedFd>, RulesetError> {
+        let writes = AccessFs::from_write(ABI::V3);
+        let own = [self.cluster.join(&self.node_name), self.cluster.join(SYSTEM).join(&self.node_name)];
+        let shared = self.mounts.iter().filter(|mount| mount.kind == MountKind::Shared).map(|mount| &mount.point);
+        // The rule for `/proc` cannot be narrower, because the directories of the node's processes do not exist yet.
+        let special = HARMLESS_DEVICES.into_iter().chain([TERMINALS, "/proc"]).map(PathBuf::from);
+        let ruleset = Ruleset::default()
+            // The first version of Landlock (Linux 5.13 to 5.18) forbids every rename from one directory to another.
+            .set_compatibility(CompatLevel::HardRequirement)
+            .handle_access(AccessFs::Refer)?
+            .set_compatibility(CompatLevel::BestEffort)
+            .handle_access(writes)?
+            .create()?
+            .add_rules(path_beneath_rules(own.iter().chain(shared), writes))?
+            .add_rules(path_beneath_rules(special, AccessFs::WriteFile | AccessFs::Truncate))?;
+        Ok(ruleset.into())
+    }
+}

@@ -1,0 +1,162 @@
+//! Finds the layer that holds a directory entry, and merges the directory listings of both layers.
+
+use std::collections::BTreeMap;
+use std::ffi::OsString;
+use std::fs::{self, FileType};
+use std::io;
+use std::os::unix::fs::{DirEntryExt, FileTypeExt};
+use std::path::Path;
+
+use super::{FileSystem, Layer, Mount, MountKind, NODE, SYSTEM, contains};
+
+/// The result of looking up a logical path.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Entry {
+    /// `None` if the file does not exist.
+    pub(super) file_type: Option<FileType>,
+    /// For a missing file, this is a layer in which the kernel fails to find it too.
+    pub(super) layer: Layer,
+    /// Whether this is a private directory in which the entries of a host directory are also visible.
+    pub(super) is_merged: bool,
+}
+
+impl Entry {
+    pub(super) fn is_directory(self) -> bool {
+        self.file_type.is_some_and(|file_type| file_type.is_dir())
+    }
+
+    pub(super) fn exists_in(self, layer: Layer) -> bool {
+        self.file_type.is_some() && (self.layer == layer || self.is_merged)
+    }
+}
+
+/// An entry of a directory listing.
+#[derive(Debug)]
+pub(crate) struct Listed {
+    pub(crate) inode: u64,
+    pub(crate) file_type: FileType,
+    pub(crate) layer: Layer,
+}
+
+/// The state of a logical path in the host layer.
+enum OnHost {
+    Found(FileType),
+    Missing,
+    /// The host may have a file there, but the node must not see it.
+    Hidden,
+}
+
+impl FileSystem {
+    /// Looks up a logical path. The entry of its parent directory is optional, and saves a system call.
+    pub(super) fn lookup(&self, logical: &Path, parent: Option<Entry>) -> Entry {
+        let mount = self.mount_of(logical);
+        let entry = |file_type, layer| Entry { file_type, layer, is_merged: false };
+        let parent_is_on_host = parent.is_some_and(|parent| parent.layer == Layer::Host);
+        if mount.private.is_some() && (!parent_is_on_host || mount.point.as_os_str() == logical) {
+            match self.real_path(logical, Layer::Private).symlink_metadata() {
+                Ok(metadata) => {
+                    let is_merged = metadata.is_dir()
+                        && matches!(self.on_host(logical, mount), OnHost::Found(file_type) if file_type.is_dir());
+                    return Entry { file_type: Some(metadata.file_type()), layer: Layer::Private, is_merged };
+                }
+                Err(error) if error.kind() == io::ErrorKind::NotFound => {}
+                // The kernel reports the same error to the program.
+                Err(_) => return entry(None, Layer::Private),
+            }
+        }
+        match self.on_host(logical, mount) {
+            OnHost::Found(file_type) => entry(Some(file_type), Layer::Host),
+            OnHost::Missing if mount.private.is_none() || mount.kind == MountKind::Root => entry(None, Layer::Host),
+            OnHost::Missing | OnHost::Hidden => entry(None, Layer::Private),
+        }
+    }
+
+    fn on_host(&self, logical: &Path, mount: &Mount) -> OnHost {
+        if mount.private.is_none() {
+            return logical.symlink_metadata().map_or(OnHost::Missing, |metadata| OnHost::Found(metadata.file_type()));
+        }
+        let is_detached = !self.detached.is_empty() && logical.ancestors().any(|path| self.detached.contains(path));
+        if mount.kind == MountKind::Node || is_detached {
+            return OnHost::Hidden;
+        }
+        if let Some(&file_type) = self.host_types.borrow().get(logical.as_os_str()) {
+            return OnHost::Found(file_type);
+        }
+        match logical.symlink_metadata().map(|metadata| metadata.file_type()) {
+            Ok(file_type) if self.is_hidden(logical, file_type, mount) => OnHost::Hidden,
+            Ok(file_type) => {
+                if file_type.is_dir() || file_type.is_symlink() {
+                    self.host_types.borrow_mut().insert(logical.into(), file_type);
+                }
+                OnHost::Found(file_type)
+            }
+            Err(error) if error.kind() == io::ErrorKind::NotFound => OnHost::Missing,
+            // A directory that the user cannot read looks empty, so that a server can still create its files there.
+            Err(_) => OnHost::Hidden,
+        }
+    }
+
+    /// Returns whether a host file could connect the node to a host process or to another node.
+    fn is_hidden(&self, logical: &Path, file_type: FileType, mount: &Mount) -> bool {
+        let is_shared_memory =
+            mount.kind == MountKind::Memory && !file_type.is_dir() && logical.parent() == Some(&mount.point);
+        file_type.is_socket() || file_type.is_fifo() || is_shared_memory || self.belongs_to_other_node(logical)
+    }
+
+    fn belongs_to_other_node(&self, logical: &Path) -> bool {
+        let (true, Some(parent), Some(name)) =
+            (contains(&self.cluster, logical), logical.parent(), logical.file_name())
+        else {
+            return false;
+        };
+        let system = self.cluster.join(SYSTEM);
+        (parent == self.cluster || parent == system) && name != self.node_name && system.join(name).is_dir()
+    }
+
+    /// Lists the directory that a program has open. `handle` is a path that reaches the directory even if it was deleted, and `real` is
+    /// its real path.
+    pub(crate) fn list(&self, handle: &Path, real: &Path) -> io::Result<BTreeMap<OsString, Listed>> {
+        let (logical, layer) = self.logical_path(real);
+        let entry = self.lookup(&logical, None);
+        if self.mount_of(&logical).private.is_none() || !entry.exists_in(Layer::Host) {
+            return read_directory(handle, layer);
+        }
+        self.list_merged(&logical, entry)
+    }
+
+    pub(super) fn list_merged(&self, logical: &Path, entry: Entry) -> io::Result<BTreeMap<OsString, Listed>> {
+        let mount = self.mount_of(logical);
+        let is_mount_point = mount.point == logical;
+        let starts_empty = is_mount_point && mount.kind != MountKind::Root && self.project.as_deref() != Some(logical);
+        let mut entries = BTreeMap::new();
+        if entry.exists_in(Layer::Host) && !starts_empty {
+            entries = match read_directory(logical, Layer::Host) {
+                Err(error) if error.kind() == io::ErrorKind::PermissionDenied => BTreeMap::new(),
+                listing => listing?,
+            };
+            entries.retain(|name, listed| {
+                let child = logical.join(name);
+                !self.detached.contains(&child) && !self.is_hidden(&child, listed.file_type, mount)
+            });
+        }
+        if entry.layer == Layer::Private {
+            entries.extend(read_directory(&self.real_path(logical, Layer::Private), Layer::Private)?);
+        }
+        if is_mount_point && mount.kind == MountKind::Root {
+            let mut directories = read_directory(&self.cluster, Layer::Private)?;
+            entries.extend(directories.remove(&self.node_name).map(|node| (NODE[1..].into(), node)));
+        }
+        Ok(entries)
+    }
+}
+
+fn read_directory(path: &Path, layer: Layer) -> io::Result<BTreeMap<OsString, Listed>> {
+    let mut entries = BTreeMap::new();
+    for entry in fs::read_dir(path)? {
+        let entry = entry?;
+        // An entry of `/proc` has no type if its process has just exited.
+        let Ok(file_type) = entry.file_type() else { continue };
+        entries.insert(entry.file_name(), Listed { inode: entry.ino(), file_type, layer });
+    }
+    Ok(entries)
+}

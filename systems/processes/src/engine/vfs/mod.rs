@@ -1,0 +1,226 @@
+//! The private, copy-on-write file system of a node.
+//!
+//! This is an overlay file system in user space, so it needs no privileges and no namespaces. It has two layers: the host's files, which
+//! are never modified, and the node's private files, which are stored in the cluster directory. The engine resolves every path of every
+//! system call itself, copies a host file to the private layer before the first modification, and gives the kernel the resulting path.
+//!
+//! Three kinds of path appear in this module:
+//!
+//! | Kind | Meaning | Example |
+//! |---|---|---|
+//! | logical | Identifies a file of the node. It has no symbolic links. | `/home/ann/shop/data.db` |
+//! | real | The location of that file on the host. | `CLUSTER/.system/n1/root/home/ann/shop/data.db` |
+//! | visible | The name that programs are told. | `/netsplit-mount/host/src/project/data.db` |
+//!
+//! | Module | Purpose |
+//! |---|---|
+//! | `lookup` | Finds the layer that holds a directory entry, and merges directory listings. |
+//! | `resolve` | Walks a path as described in `path_resolution(7)`. |
+//! | `copy_up` | Makes a file private before it is modified. |
+//! | `landlock` | Asks the kernel to refuse any write to the host that the engine misses. |
+
+mod copy_up;
+mod landlock;
+mod lookup;
+mod resolve;
+
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsString;
+use std::fs::{self, FileType};
+use std::io;
+use std::os::unix::ffi::OsStrExt;
+use std::path::{Path, PathBuf};
+
+use nix::errno::Errno;
+
+pub(crate) use self::copy_up::{Access, Copies};
+pub(crate) use self::resolve::{Caller, FinalLink, Resolved};
+use crate::program::{PROJECT_DIRECTORY, Program};
+
+/// The path at which programs see their node's directory.
+pub(crate) const NODE: &str = "/node";
+
+/// The directory of the cluster that holds everything except the node directories, in one subdirectory per node.
+pub(crate) const SYSTEM: &str = ".system";
+
+/// The mount points whose private layer is in the node's system directory, with the name of that layer.
+const LAYERED: [(&str, MountKind, &str); 5] = [
+    ("/", MountKind::Root, "root"),
+    ("/tmp", MountKind::Temporary, "tmp"),
+    ("/var/tmp", MountKind::Temporary, "var-tmp"),
+    ("/dev/shm", MountKind::Memory, "shm"),
+    ("/run/lock", MountKind::Memory, "lock"),
+];
+
+/// The layer that holds a file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Layer {
+    Host,
+    Private,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum MountKind {
+    /// The node's directory. It has no host layer.
+    Node,
+    /// Everything that no other mount covers.
+    Root,
+    /// Looks empty at first. Host files can still be opened by name, because programs are often built there.
+    Temporary,
+    /// Like `Temporary`, but a power loss empties it. Only the host's directories are reachable, which keeps shared memory private.
+    Memory,
+    /// `/proc` and `/sys`. They have no private layer, and programs can only write to the files of their own processes.
+    Kernel,
+    /// A host directory that the user chose to share. Writes go to the host.
+    Shared,
+}
+
+#[derive(Debug)]
+struct Mount {
+    /// The logical path of the mount point.
+    point: PathBuf,
+    kind: MountKind,
+    /// The real path of the private layer.
+    private: Option<PathBuf>,
+}
+
+#[derive(Debug)]
+pub(crate) struct FileSystem {
+    cluster: PathBuf,
+    node_name: OsString,
+    /// Sorted so that every mount comes before the mounts that contain it.
+    mounts: Vec<Mount>,
+    /// The host directory that programs see at [`PROJECT_DIRECTORY`].
+    project: Option<PathBuf>,
+    /// Logical paths that were copied up completely. The host layer is ignored at and below them, so deleting or renaming the private
+    /// copy needs no whiteout, and a power loss can undo it like any other change.
+    detached: BTreeSet<PathBuf>,
+    /// The host's directories and symbolic links that were looked up. They are assumed not to change during a run.
+    host_types: RefCell<BTreeMap<OsString, FileType>>,
+}
+
+impl FileSystem {
+    /// Creates the directories of a node inside the cluster directory, whose path must be canonical.
+    pub(crate) fn new(cluster: &Path, node_name: &str) -> io::Result<FileSystem> {
+        let system = cluster.join(SYSTEM).join(node_name);
+        let layered = LAYERED.map(|(point, kind, name)| (point, kind, Some(system.join(name))));
+        let others = [
+            (NODE, MountKind::Node, Some(cluster.join(node_name))),
+            ("/proc", MountKind::Kernel, None),
+            ("/sys", MountKind::Kernel, None),
+        ];
+        let mut files = FileSystem {
+            cluster: cluster.to_owned(),
+            node_name: node_name.into(),
+            mounts: Vec::new(),
+            project: None,
+            detached: BTreeSet::new(),
+            host_types: RefCell::default(),
+        };
+        for (point, kind, private) in layered.into_iter().chain(others) {
+            private.iter().try_for_each(fs::create_dir_all)?;
+            files.add_mount(Mount { point: point.into(), kind, private });
+        }
+        Ok(files)
+    }
+
+    /// Adds the project directory and the shared directories of a program that is about to start.
+    pub(crate) fn mount_directories_of(&mut self, program: &Program) -> io::Result<()> {
+        if let Some(project) = &program.project {
+            self.project = Some(canonical_directory(project)?);
+        }
+        for directory in &program.shared_directories {
+            let point = canonical_directory(directory)?;
+            self.mounts.retain(|mount| mount.point != point || mount.kind != MountKind::Shared);
+            self.add_mount(Mount { point, kind: MountKind::Shared, private: None });
+        }
+        Ok(())
+    }
+
+    /// A new mount takes precedence over an older one at the same mount point.
+    fn add_mount(&mut self, mount: Mount) {
+        self.mounts.insert(0, mount);
+        self.mounts.sort_by_key(|mount| std::cmp::Reverse(mount.point.as_os_str().len()));
+    }
+
+    fn mount_of(&self, logical: &Path) -> &Mount {
+        self.mounts.iter().find(|mount| contains(&mount.point, logical)).expect("the root contains every path")
+    }
+
+    pub(crate) fn mount_kind(&self, logical: &Path) -> MountKind {
+        self.mount_of(logical).kind
+    }
+
+    /// Returns the real paths of the private layers of this kind.
+    pub(crate) fn private_layers(&self, kind: MountKind) -> impl Iterator<Item = &Path> {
+        self.mounts.iter().filter(move |mount| mount.kind == kind).filter_map(|mount| mount.private.as_deref())
+    }
+
+    /// Returns the real path of the private layer that receives the changes to a logical path.
+    pub(crate) fn private_layer_of(&self, logical: &Path) -> Option<&Path> {
+        self.mount_of(logical).private.as_deref()
+    }
+
+    /// Makes the host's files visible again after the private layers of this kind were emptied.
+    pub(crate) fn reattach(&mut self, kind: MountKind) {
+        let mut detached = std::mem::take(&mut self.detached);
+        detached.retain(|logical| self.mount_kind(logical) != kind);
+        self.detached = detached;
+    }
+
+    fn real_path(&self, logical: &Path, layer: Layer) -> PathBuf {
+        let mount = self.mount_of(logical);
+        match (layer, &mount.private) {
+            (Layer::Private, Some(private)) => rebase(logical, &mount.point, private),
+            _ => logical.to_owned(),
+        }
+    }
+
+    /// Returns the logical path and the layer of a real path.
+    pub(crate) fn logical_path(&self, real: &Path) -> (PathBuf, Layer) {
+        let in_private_layer = |mount: &Mount| {
+            let private = mount.private.as_deref().filter(|private| contains(private, real))?;
+            Some((rebase(real, private, &mount.point), Layer::Private))
+        };
+        self.mounts.iter().find_map(in_private_layer).unwrap_or_else(|| (real.to_owned(), Layer::Host))
+    }
+
+    /// Returns the visible path for a logical path. The two differ only inside the project directory.
+    pub(crate) fn visible_path(&self, logical: PathBuf) -> PathBuf {
+        match &self.project {
+            Some(project) if project.parent().is_some() && contains(project, &logical) => {
+                rebase(&logical, project, Path::new(PROJECT_DIRECTORY))
+            }
+            _ => logical,
+        }
+    }
+}
+
+/// Returns whether `path` is `directory` or lies below it. Both must be normalized. This is much faster than [`Path::starts_with`].
+fn contains(directory: &Path, path: &Path) -> bool {
+    let directory = directory.as_os_str().as_bytes();
+    let rest = path.as_os_str().as_bytes().strip_prefix(directory);
+    rest.is_some_and(|rest| rest.is_empty() || rest[0] == b'/' || directory == b"/")
+}
+
+/// Replaces the leading directory `from` of a path with `to`.
+fn rebase(path: &Path, from: &Path, to: &Path) -> PathBuf {
+    let rest = &path.as_os_str().as_bytes()[from.as_os_str().len()..];
+    match rest.strip_prefix(b"/").unwrap_or(rest) {
+        b"" => to.to_owned(),
+        rest => to.join(std::ffi::OsStr::from_bytes(rest)),
+    }
+}
+
+fn canonical_directory(path: &Path) -> io::Result<PathBuf> {
+    let canonical = path.canonicalize().and_then(|canonical| {
+        if canonical.is_dir() { Ok(canonical) } else { Err(io::ErrorKind::NotADirectory.into()) }
+    });
+    canonical.map_err(|error| io::Error::new(error.kind(), format!("cannot mount {}: {error}", path.display())))
+}
+
+/// Converts an error of the standard library to the error number that a program receives.
+pub(crate) fn errno(error: &io::Error) -> Errno {
+    error.raw_os_error().map_or(Errno::EIO, Errno::from_raw)
+}

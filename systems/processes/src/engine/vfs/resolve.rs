@@ -1,0 +1,309 @@
+//! Walks a path through the layers of a node's file system, as described in `path_resolution(7)`.
+
+use std::ffi::{OsStr, OsString};
+use std::fs::{self, FileType};
+use std::os::unix::ffi::OsStrExt;
+use std::path::{Path, PathBuf};
+
+use nix::errno::Errno;
+use nix::unistd::Pid;
+
+use super::lookup::Entry;
+use super::{FileSystem, Layer, MountKind, contains};
+use crate::program::PROJECT_DIRECTORY;
+
+/// The maximum number of symbolic links in one path, as in Linux.
+const MAX_LINKS: u32 = 40;
+
+/// The thread that resolves a path, which decides what `/proc` contains.
+#[derive(Clone, Copy)]
+pub(crate) struct Caller<'a> {
+    pub(crate) pid: Pid,
+    pub(crate) tid: Pid,
+    /// Returns the real id of the node's thread that programs know by this number.
+    pub(crate) real_id: &'a dyn Fn(i32) -> Option<Pid>,
+}
+
+/// Whether a symbolic link in the last component of a path is followed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum FinalLink {
+    Follow,
+    /// The link is followed only if the path ends with a slash, as in `lstat`.
+    NoFollow,
+    /// The call acts on the directory entry itself, as in `unlink`.
+    Never,
+}
+
+/// The file that a path refers to.
+#[derive(Clone, Debug)]
+pub(crate) struct Resolved {
+    pub(crate) logical: PathBuf,
+    pub(super) entry: Entry,
+    pub(super) real: PathBuf,
+    /// The end of the path that the walk did not consume. The kernel needs it to report the right error.
+    pub(super) suffix: Vec<u8>,
+    /// Whether the walk stopped early, because `logical` is missing or is not a directory.
+    pub(super) is_blocked: bool,
+    /// The layer in which the kernel ends up if it is given the original path. `None` if the kernel would take another route.
+    pub(super) kernel_layer: Option<Layer>,
+}
+
+impl Resolved {
+    /// Returns the real path, which is valid both in the engine and in the program.
+    pub(crate) fn path(&self) -> PathBuf {
+        let mut path = self.real.clone().into_os_string();
+        path.push(OsStr::from_bytes(&self.suffix));
+        path.into()
+    }
+
+    /// Returns whether the kernel would find another file if it were given the original path.
+    pub(crate) fn needs_rewrite(&self) -> bool {
+        self.kernel_layer != Some(self.entry.layer)
+    }
+
+    /// Marks the original path as one that the kernel must not be given.
+    pub(crate) fn always_rewritten(self) -> Resolved {
+        Resolved { kernel_layer: None, ..self }
+    }
+
+    /// Returns `None` if the file does not exist.
+    pub(crate) fn file_type(&self) -> Option<FileType> {
+        self.entry.file_type.filter(|_| !self.is_blocked)
+    }
+
+    pub(crate) fn is_regular_file(&self) -> bool {
+        self.file_type().is_some_and(|file_type| file_type.is_file())
+    }
+
+    pub(crate) fn layer(&self) -> Layer {
+        self.entry.layer
+    }
+}
+
+struct Walk<'a> {
+    files: &'a FileSystem,
+    caller: Caller<'a>,
+    logical: PathBuf,
+    /// The entry of `logical`, if it was looked up.
+    entry: Option<Entry>,
+    kernel_layer: Option<Layer>,
+    /// The remaining components, last component first.
+    pending: Vec<OsString>,
+    /// Whether the last component must be a directory.
+    has_trailing_slash: bool,
+    links: u32,
+}
+
+impl FileSystem {
+    /// Resolves a path that is not empty. `start` is the real path of the directory in which a relative path starts.
+    pub(crate) fn resolve(
+        &self,
+        caller: Caller<'_>,
+        start: &Path,
+        path: &[u8],
+        final_link: FinalLink,
+    ) -> Result<Resolved, Errno> {
+        let (logical, layer) = self.logical_path(start);
+        let mut walk = Walk {
+            files: self,
+            caller,
+            logical,
+            entry: None,
+            kernel_layer: Some(layer),
+            pending: Vec::new(),
+            has_trailing_slash: false,
+            links: 0,
+        };
+        walk.push_path(path);
+        // `rmdir("a/.")` and `rename("a/..", "b")` must fail, although these paths name directories.
+        let last = path.rsplit(|&byte| byte == b'/').find(|name| !name.is_empty());
+        let ends_with_dots = matches!(last, Some(b"." | b".."));
+        let follows = match final_link {
+            FinalLink::Follow => true,
+            FinalLink::NoFollow => walk.has_trailing_slash || ends_with_dots,
+            FinalLink::Never => ends_with_dots,
+        };
+        walk.run(follows)?;
+        Ok(walk.finish(ends_with_dots))
+    }
+
+    /// Looks up a logical path without following any symbolic link.
+    pub(crate) fn resolve_logical(&self, logical: PathBuf) -> Resolved {
+        let entry = self.lookup(&logical, None);
+        let real = self.real_path(&logical, entry.layer);
+        Resolved { logical, entry, real, suffix: Vec::new(), is_blocked: false, kernel_layer: None }
+    }
+}
+
+impl Walk<'_> {
+    /// Consumes components until none is left or the walk is blocked.
+    fn run(&mut self, follows_final_link: bool) -> Result<(), Errno> {
+        while let Some(name) = self.pending.pop() {
+            if name == ".." {
+                self.leave_directory();
+                continue;
+            }
+            let follows = follows_final_link || !self.pending.is_empty();
+            if self.enter_project(&name) || follows && self.enter_own_process(&name) {
+                continue;
+            }
+            let entry = self.enter(name);
+            if follows && entry.file_type.is_some_and(|file_type| file_type.is_symlink()) {
+                if !self.follow_link(entry)? {
+                    break;
+                }
+            } else if !entry.is_directory() {
+                break;
+            } else if !self.pending.is_empty() {
+                self.kernel_layer = self.kernel_layer.filter(|&layer| entry.exists_in(layer));
+            }
+        }
+        Ok(())
+    }
+
+    fn finish(self, ends_with_dots: bool) -> Resolved {
+        let Walk { files, logical, entry, kernel_layer, pending, has_trailing_slash, .. } = self;
+        let mut entry = entry.unwrap_or_else(|| files.lookup(&logical, None));
+        if logical.parent().is_none() {
+            // The private root always exists, but programs should see the owner and the permissions of the host's root.
+            entry.layer = Layer::Host;
+        }
+        let mut suffix: Vec<u8> = pending.iter().rev().flat_map(|name| [b"/", name.as_bytes()].concat()).collect();
+        if ends_with_dots {
+            suffix.extend(b"/.");
+        } else if has_trailing_slash {
+            suffix.push(b'/');
+        }
+        let is_blocked = !pending.is_empty() || ends_with_dots && !entry.is_directory();
+        let real = files.real_path(&logical, entry.layer);
+        Resolved { logical, entry, real, suffix, is_blocked, kernel_layer }
+    }
+
+    /// Puts the components of a path in front of the remaining components.
+    fn push_path(&mut self, path: &[u8]) {
+        if path.starts_with(b"/") {
+            self.jump("/".into(), self.kernel_layer.map(|_| Layer::Host));
+        }
+        self.has_trailing_slash |= self.pending.is_empty() && path.ends_with(b"/");
+        let names = path.rsplit(|&byte| byte == b'/').filter(|name| !matches!(*name, b"" | b"."));
+        self.pending.extend(names.map(|name| OsStr::from_bytes(name).to_owned()));
+    }
+
+    fn jump(&mut self, logical: PathBuf, kernel_layer: Option<Layer>) {
+        (self.logical, self.entry, self.kernel_layer) = (logical, None, kernel_layer);
+    }
+
+    /// The private layers of different mounts are not nested on the host, so the kernel cannot walk from one to another.
+    fn cross_mount_point(&mut self) {
+        if self.kernel_layer == Some(Layer::Private) && self.files.mount_of(&self.logical).point == self.logical {
+            self.kernel_layer = None;
+        }
+    }
+
+    fn leave_directory(&mut self) {
+        self.cross_mount_point();
+        self.logical.pop();
+        self.entry = None;
+    }
+
+    fn enter(&mut self, name: OsString) -> Entry {
+        let name = self.with_real_id(name);
+        self.logical.push(name);
+        if contains(&self.files.cluster, &self.logical)
+            && let (logical, Layer::Private) = self.files.logical_path(&self.logical)
+        {
+            // Programs learn the real paths of their private files from `/proc/self/maps`.
+            self.jump(logical, None);
+        }
+        self.cross_mount_point();
+        let entry = self.files.lookup(&self.logical, self.entry);
+        self.entry = Some(entry);
+        entry
+    }
+
+    /// Handles a path that starts like [`PROJECT_DIRECTORY`]. The parents of that path lead to the parents of the project directory, so
+    /// that `../lib` is found even by programs that remove `..` from a path without asking the kernel.
+    fn enter_project(&mut self, name: &OsStr) -> bool {
+        let mut components = PROJECT_DIRECTORY[1..].split('/').peekable();
+        let Some(project) = &self.files.project else { return false };
+        if self.logical.as_os_str() != "/" || components.next_if(|first| name == *first).is_none() {
+            return false;
+        }
+        while components.next_if(|next| self.pending.last().is_some_and(|name| name == *next)).is_some() {
+            self.pending.pop();
+        }
+        let directory = project.ancestors().nth(components.count()).unwrap_or(Path::new("/"));
+        self.jump(directory.to_owned(), None);
+        true
+    }
+
+    /// Handles `/proc/self` and `/proc/thread-self`, which would refer to the engine if it followed these links itself.
+    fn enter_own_process(&mut self, name: &OsStr) -> bool {
+        if self.logical.as_os_str() != "/proc" {
+            return false;
+        }
+        let Caller { pid, tid, .. } = self.caller;
+        let logical = match name.as_bytes() {
+            b"self" => format!("/proc/{pid}"),
+            b"thread-self" => format!("/proc/{pid}/task/{tid}"),
+            _ => return false,
+        };
+        self.jump(logical.into(), self.kernel_layer);
+        true
+    }
+
+    /// Translates a process or thread number in `/proc`. Processes of the host and of other nodes do not exist.
+    fn with_real_id(&mut self, name: OsString) -> OsString {
+        let lists_ids = self.logical.as_os_str() == "/proc"
+            || contains(Path::new("/proc"), &self.logical) && self.logical.ends_with("task");
+        let Some(number) = name.to_str().filter(|_| lists_ids).and_then(|name| name.parse().ok()) else { return name };
+        self.kernel_layer = None;
+        (self.caller.real_id)(number).map_or(0, Pid::as_raw).to_string().into()
+    }
+
+    /// Continues at the target of the current symbolic link. Returns `false` if only the kernel can follow the link.
+    fn follow_link(&mut self, link: Entry) -> Result<bool, Errno> {
+        self.links += 1;
+        if self.links > MAX_LINKS {
+            return Err(Errno::ELOOP);
+        }
+        let target = fs::read_link(self.files.real_path(&self.logical, link.layer));
+        let target = target.map_err(|error| super::errno(&error))?;
+        self.kernel_layer = self.kernel_layer.filter(|&layer| layer == link.layer);
+        if self.files.is_process_file(&self.logical) {
+            return self.follow_magic_link(&target);
+        }
+        self.logical.pop();
+        self.entry = None;
+        self.push_path(target.as_os_str().as_bytes());
+        Ok(true)
+    }
+
+    /// Follows a link such as `/proc/1/fd/3` or `/proc/1/cwd`, whose target is a real path.
+    fn follow_magic_link(&mut self, target: &Path) -> Result<bool, Errno> {
+        let (logical, layer) = self.files.logical_path(target);
+        // Pipes, sockets, deleted files and the engine's own files, such as the captured output, have no logical path.
+        let has_path = target.is_absolute()
+            && !target.as_os_str().as_bytes().ends_with(b" (deleted)")
+            && (layer == Layer::Private || !self.files.is_engine_file(target));
+        if has_path {
+            self.jump(logical, self.kernel_layer.map(|_| layer));
+        } else if !self.pending.is_empty() {
+            return Err(if self.logical.is_dir() { Errno::ENOENT } else { Errno::ENOTDIR });
+        }
+        Ok(has_path)
+    }
+}
+
+impl FileSystem {
+    /// Returns whether a logical path is below `/proc/PID`. The walk only enters the processes of this node.
+    pub(super) fn is_process_file(&self, logical: &Path) -> bool {
+        let below_proc = logical.as_os_str().as_bytes().strip_prefix(b"/proc/");
+        self.mount_kind(logical) == MountKind::Kernel
+            && below_proc.is_some_and(|rest| rest.first().is_some_and(u8::is_ascii_digit) && rest.contains(&b'/'))
+    }
+
+    fn is_engine_file(&self, real: &Path) -> bool {
+        contains(&self.cluster.join(super::SYSTEM).join(&self.node_name), real)
+    }
+}

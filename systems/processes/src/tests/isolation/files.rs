@@ -1,0 +1,165 @@
+//! Programs can modify any file, and nobody outside their node notices.
+
+use std::fs;
+use std::os::unix::fs::PermissionsExt;
+use std::path::Path;
+use std::process::Command;
+
+use super::{Fixture, snapshot};
+use crate::tests::live;
+use crate::{Engine, PROJECT_DIRECTORY, Program};
+
+#[test]
+fn random_operations_behave_as_on_linux_and_leave_the_host_unchanged() {
+    let Some(fixture) = Fixture::new() else { return };
+    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/src/tests/isolation/random_operations.py");
+    let on_linux = |directory: &Path, seed: &str| {
+        let mut command = Command::new(&fixture.python);
+        let output = Engine::between_runs(|| command.args(["-IS", script]).arg(directory).arg(seed).output()).unwrap();
+        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+        String::from_utf8(output.stdout).unwrap()
+    };
+    let host = fixture.host.path();
+    on_linux(host, "populate");
+    let before = snapshot(host);
+    for seed in ["1", "2", "3"] {
+        let oracle = tempfile::tempdir().unwrap();
+        on_linux(oracle.path(), "populate");
+        let expected = on_linux(oracle.path(), seed);
+        let life = live(1, &Program::new(&fixture.python).args(["-IS", script]).args([host]).args([seed]).talks());
+        let difference =
+            expected.lines().zip(life.printed.lines()).enumerate().find(|(_, (linux, ours))| linux != ours);
+        assert_eq!((difference, &*life.log), (None, ""), "seed {seed}");
+        assert_eq!(life.printed.len(), expected.len(), "seed {seed}");
+        assert!(snapshot(host) == before, "seed {seed} modified the host");
+    }
+}
+
+#[test]
+fn nodes_do_not_see_each_others_files() {
+    let Some(mut fixture) = Fixture::new() else { return };
+    let directories = ["/netsplit-test-data", "/var/lib/netsplit-test", "/dev/shm/netsplit-test"];
+    let script = format!("for path in {directories:?}: os.mkdir(path); write(path + '/f', socket.gethostname())");
+    assert_eq!([fixture.run(0, &script), fixture.run(1, &script)], ["", ""]);
+    let script = format!("print(*(read(path + '/f') for path in {directories:?}))");
+    assert_eq!([fixture.run(0, &script), fixture.run(1, &script)], ["n1 n1 n1\n", "n2 n2 n2\n"]);
+    assert!(directories.iter().all(|path| !Path::new(path).exists()));
+
+    let other = fixture.engine.folder(fixture.nodes[1]).to_owned();
+    let script = format!("attempt(os.listdir, '{}'); attempt(os.listdir, '../n2')", other.display());
+    assert_eq!(fixture.run(0, &script), "ENOENT\nENOENT\n");
+}
+
+#[test]
+fn read_only_descriptors_do_not_reach_the_host() {
+    let Some(mut fixture) = Fixture::new() else { return };
+    fixture.create_on_host("file", "content");
+    let before = snapshot(fixture.host.path());
+    let script = "
+def opened(): return os.open(host + '/file', os.O_RDONLY)
+fd = opened(); os.read(fd, 3); inode = os.fstat(fd).st_ino
+others = [opened(), opened(), opened()]
+os.fchmod(fd, 0o700)
+os.utime(others[0], (1, 2))
+os.fchown(others[1], -1, -1)
+try: os.setxattr(others[2], 'user.test', b'x')
+except OSError: pass
+info = os.stat(host + '/file')
+print(oct(info.st_mode), info.st_mtime, info.st_ino == inode, os.read(fd, 9), os.get_inheritable(fd))";
+    assert_eq!(fixture.run(0, script), "0o100700 2.0 True b'tent' False\n");
+    assert_eq!(snapshot(fixture.host.path()), before);
+}
+
+#[test]
+fn a_lock_on_a_host_directory_only_excludes_processes_of_the_same_node() {
+    let Some(mut fixture) = Fixture::new() else { return };
+    let script = "
+for _ in range(2): attempt(fcntl.flock, os.open(host, os.O_RDONLY), fcntl.LOCK_EX | fcntl.LOCK_NB)
+time.sleep(100)";
+    assert_eq!([fixture.run(0, script), fixture.run(1, script)], ["None\nEAGAIN\n", "None\nEAGAIN\n"]);
+    fs::File::open(fixture.host.path()).unwrap().try_lock().unwrap();
+}
+
+/// The script only opens these files, or requests changes that would have no effect.
+#[test]
+fn kernel_settings_and_devices_are_out_of_reach() {
+    let Some(mut fixture) = Fixture::new() else { return };
+    let script = "
+attempt(os.open, '/proc/sys/kernel/printk', os.O_WRONLY)
+attempt(os.open, '/dev/kmsg', os.O_RDONLY)
+attempt(os.fchown, os.open('/dev/null', os.O_RDONLY), -1, -1)
+attempt(os.mknod, 'null', 0o20666, os.makedev(1, 3))
+attempt(write, '/dev/null', 'text')
+attempt(write, '/proc/self/oom_score_adj', '1000')";
+    let kmsg = if Path::new("/dev/kmsg").exists() { "EACCES" } else { "ENOENT" };
+    assert_eq!(fixture.run(0, script), format!("EACCES\n{kmsg}\nEPERM\nEPERM\nNone\nNone\n"));
+}
+
+/// The engine cannot tell where a deleted file came from, so only Landlock protects its other names.
+#[test]
+fn landlock_refuses_a_write_that_the_engine_lets_through() {
+    let Some(mut fixture) = Fixture::new() else { return };
+    if fixture.engine.nodes[0].files.landlock_ruleset().is_none() {
+        return println!("skipped: this kernel has no Landlock");
+    }
+    fixture.create_on_host("deleted", "original");
+    fs::hard_link(fixture.host_path("deleted"), fixture.host_path("other")).unwrap();
+    fixture
+        .run(0, "fd = os.open(host + '/deleted', os.O_RDONLY); time.sleep(1.5); attempt(write, f'/dev/fd/{fd}', 'x')");
+    fs::remove_file(fixture.host_path("deleted")).unwrap();
+    assert_eq!(fixture.resume(0), "EACCES\n");
+    assert_eq!(fs::read_to_string(fixture.host_path("other")).unwrap(), "original");
+}
+
+#[test]
+fn a_shared_directory_is_the_hosts() {
+    let Some(mut fixture) = Fixture::new() else { return };
+    fixture.create_on_host("shared/file", "host");
+    let script =
+        "write(host + '/shared/file', ' ' + socket.gethostname(), 'a'); write(host + '/shared/../private', '')";
+    let program = fixture.program(script).share(fixture.host_path("shared"));
+    assert_eq!([fixture.run_program(0, &program), fixture.run_program(1, &program)], ["", ""]);
+    fixture.engine.lose_power(fixture.nodes[1], 0).unwrap();
+    assert_eq!(fs::read_to_string(fixture.host_path("shared/file")).unwrap(), "host n1 n2");
+    assert!(!fixture.host_path("private").exists());
+
+    let missing = fixture.program("").share(fixture.host_path("missing"));
+    let error = fixture.engine.start(fixture.nodes[0], &missing).unwrap_err().to_string();
+    assert!(error.contains("cannot mount") && error.contains("missing"), "{error}");
+}
+
+#[test]
+fn a_project_runs_the_same_way_from_any_location() {
+    let Some(fixture) = Fixture::new() else { return };
+    let script = format!(
+        "#!{} -IS
+import ctypes, os, subprocess, sys
+here = os.path.dirname(os.path.realpath(__file__))
+os.chdir(here)
+open('new', 'w').close()
+print(sys.argv[0], os.getcwd(), sorted(os.listdir()), open(os.path.abspath('../sibling')).read(), open('../sibling').read())
+print(subprocess.check_output(['./shell', '-c', 'readlink /proc/$$/exe; grep stack /proc/$$/maps'], text=True))
+print(subprocess.check_output(['./count'] + ['x'] * 1000, text=True))
+print(ctypes.CDLL(None).getauxval(31))
+",
+        fixture.python.display()
+    );
+    let lives = ["a/app", "a/much/longer/path/to/the/application"].map(|location| {
+        fixture.create_on_host(&format!("{location}/main"), &script);
+        fixture.create_on_host(&format!("{location}/count"), "#!/bin/sh\necho $0 $#");
+        let project = fixture.host_path(location);
+        fs::write(project.with_file_name("sibling"), "found").unwrap();
+        // Another thread must not fork while an executable is open for writing.
+        Engine::between_runs(|| fs::copy("/bin/sh", project.join("shell"))).unwrap();
+        for name in ["main", "count"] {
+            fs::set_permissions(project.join(name), fs::Permissions::from_mode(0o755)).unwrap();
+        }
+        let life = live(1, &Program::new(format!("{PROJECT_DIRECTORY}/main")).project(&project).talks());
+        assert!(!project.join("new").exists());
+        life
+    });
+    assert_eq!(lives[0], lives[1]);
+    let expected =
+        format!("{0}/main {0} ['count', 'main', 'new', 'shell'] found found\n{0}/shell\n", PROJECT_DIRECTORY);
+    assert!(lives[0].printed.starts_with(&expected) && lives[0].printed.contains("./count 1000"), "{:?}", lives[0]);
+}
