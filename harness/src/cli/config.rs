@@ -32,7 +32,7 @@ pub(super) struct PlanArguments {
     /// Test a server of your own: a TOML file says how it is started, and by which requests clients use it
     #[arg(long, value_name = "FILE", conflicts_with_all = ["system", "redis"])]
     cluster: Option<PathBuf>,
-    /// Run the programs of `--cluster` or of a ready-made cluster in real time, where they can't be traced: no run can be repeated
+    /// Run the programs of `--cluster` or of a built-in server as ordinary processes in real time: no replay, and no isolation from the host
     #[arg(long)]
     real_time: bool,
     /// The day that the clocks of real programs show when a run begins, such as 2027-03-01 [default: today]

@@ -24,6 +24,7 @@
 //! | `monotonic` | numbers of a node that never go down |
 //! | `load` | the clients, the rate and the keys of a seed |
 //! | `programs` | what each node runs, and with what |
+//! | `mounts` | the project directory and the shared directories that nodes see |
 //! | `node_program` | the program of a node with its texts filled in, and the addresses of nodes |
 //! | `version_manager` | the programs behind the shims of pyenv and its kin |
 //! | `one_object` | scripts for requests without a key |
@@ -46,6 +47,7 @@ mod leader;
 pub mod lines;
 pub(crate) mod load;
 mod monotonic;
+mod mounts;
 mod mysql;
 pub(crate) mod node_program;
 mod one_object;
@@ -78,6 +80,8 @@ pub use file::{BadFile, read};
 pub use identity::Programs;
 pub(crate) use identity::{difference, digests, entries, installed};
 use lines::ClientProgram;
+pub(crate) use mounts::Mounts;
+pub(crate) use programs::Run;
 pub(crate) use real_time::NO_REPLAY;
 use request::Request;
 use route::{Discover, Retry};
@@ -117,6 +121,9 @@ pub struct ProgramCluster {
     /// Files and folders beside its file, of which each node gets a copy.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub copy: Vec<String>,
+    /// Host directories that nodes can really modify. A relative path starts at the config file's directory.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub share: Vec<String>,
     /// Nodes that are started otherwise, by their names.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub node: BTreeMap<String, NodeOverride>,

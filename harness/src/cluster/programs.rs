@@ -33,6 +33,15 @@ pub(super) fn split(node: &str) -> (&str, &str) {
     node.split_at(node.trim_end_matches(|last: char| last.is_ascii_digit()).len())
 }
 
+/// The values of the placeholders that depend on the run.
+#[derive(Clone, Copy)]
+pub(crate) struct Run<'a> {
+    pub(crate) nodes: &'a [String],
+    pub(crate) seed: u64,
+    /// The path at which programs see the config file's directory.
+    pub(crate) here: &'a Path,
+}
+
 /// The texts that a program is started with.
 struct Texts<'c> {
     command: &'c Words<OfNode>,
@@ -56,9 +65,13 @@ impl ProgramCluster {
         nodes.iter().filter(|node| split(node).0 == ASKED).cloned().collect()
     }
 
-    /// The program of each of `nodes`, with its text filled in.
+    /// Returns the program of each of `nodes` with its placeholders filled in. `{here}` is the config file's directory on the host.
     pub fn programs(&self, nodes: &[String], seed: u64) -> BTreeMap<String, NodeProgram> {
-        nodes.iter().map(|node| (node.clone(), self.program(nodes, node, seed))).collect()
+        self.programs_in(Run { nodes, seed, here: &self.here() })
+    }
+
+    pub(crate) fn programs_in(&self, run: Run<'_>) -> BTreeMap<String, NodeProgram> {
+        run.nodes.iter().map(|node| (node.clone(), self.program(run, node))).collect()
     }
 
     /// All that it runs on this machine.
@@ -69,33 +82,29 @@ impl ProgramCluster {
         [&self.command].into_iter().chain(&self.prepare).chain(of_nodes).chain(of_others).chain(of_clients)
     }
 
-    fn program(&self, nodes: &[String], node: &str, seed: u64) -> NodeProgram {
+    fn program(&self, run: Run<'_>, node: &str) -> NodeProgram {
         let Texts { command, prepare, environment, files } = self.texts(node);
         let nothing = NodeOverride::default();
         let instead = self.node.get(node).unwrap_or(&nothing);
-        let fill = |template: &Template<OfNode>| template.fill(|name| self.value(nodes, node, seed, name));
+        let fill = |template: &Template<OfNode>| template.fill(|name| self.value(run, node, name));
         let filled = |texts: &BTreeMap<String, Template<OfNode>>, own: &BTreeMap<String, Template<OfNode>>| {
             texts.iter().chain(own).map(|(name, text)| (name.clone(), fill(text))).collect()
         };
         let command = instead.command.as_ref().unwrap_or(command);
         let managed = self.managed(command[0].as_str());
-        let command = self.words(command, nodes, node, seed);
+        let on_host = self.words(command, Run { here: &self.here(), ..run }, node);
+        let command = self.words(command, run, node);
         let mut environment: BTreeMap<String, String> = filled(environment, &instead.environment);
         if let Some(folder) = managed.as_deref().and_then(Path::parent) {
             environment
                 .entry("PATH".to_owned())
                 .or_insert_with(|| format!("{}:/usr/local/bin:/usr/bin:/bin", folder.display()));
         }
-        if command.first().is_some_and(|program| is_beam(program)) {
+        if on_host.first().is_some_and(|program| is_beam(program)) {
             environment.entry("ERL_FLAGS".to_owned()).or_insert_with(|| ERL_FLAGS.to_owned());
         }
         NodeProgram {
-            prepare: instead
-                .prepare
-                .as_ref()
-                .or(prepare)
-                .map(|words| self.words(words, nodes, node, seed))
-                .unwrap_or_default(),
+            prepare: instead.prepare.as_ref().or(prepare).map(|words| self.words(words, run, node)).unwrap_or_default(),
             files: filled(files, &instead.files),
             command,
             environment,
@@ -103,29 +112,23 @@ impl ProgramCluster {
     }
 
     /// The program of each of so many clients with its arguments, if programs do this workload.
-    pub(crate) fn client_programs(
-        &self,
-        workload: &Workload,
-        nodes: &[String],
-        seed: u64,
-        clients: usize,
-    ) -> Vec<Vec<String>> {
+    pub(crate) fn client_programs(&self, workload: &Workload, run: Run<'_>, clients: usize) -> Vec<Vec<String>> {
         let Some(program) = self.client.as_ref().filter(|client| client.serves(workload)) else {
             return Vec::new();
         };
-        (1..=clients).map(|number| self.words(&program.command, nodes, &format!("{CLIENTS}{number}"), seed)).collect()
+        (1..=clients).map(|number| self.words(&program.command, run, &format!("{CLIENTS}{number}"))).collect()
     }
 
     /// A command as `node` runs it. A word with `{peers:each}` is there once for each peer, and split at its spaces.
-    fn words(&self, command: &Words<OfNode>, nodes: &[String], node: &str, seed: u64) -> Vec<String> {
-        let value = |name: &str| self.value(nodes, node, seed, name);
+    fn words(&self, command: &Words<OfNode>, run: Run<'_>, node: &str) -> Vec<String> {
+        let value = |name: &str| self.value(run, node, name);
         let mut words = Vec::new();
         for word in command.iter() {
             let Some(list) = word.names().find(|name| name.ends_with(":each")) else {
                 words.push(word.fill(value));
                 continue;
             };
-            for peer in self.list(nodes, node, list) {
+            for peer in self.list(run.nodes, node, list) {
                 let filled = word.fill(|name| if name == list { peer.clone() } else { value(name) });
                 words.extend(filled.split_whitespace().map(str::to_owned));
             }
@@ -145,14 +148,14 @@ impl ProgramCluster {
     }
 
     /// What stands for `name` at `node`.
-    fn value(&self, nodes: &[String], node: &str, seed: u64, name: &str) -> String {
+    fn value(&self, Run { nodes, seed, here }: Run<'_>, node: &str, name: &str) -> String {
         match name {
             "peers" | "cluster" => self.list(nodes, node, name).join(&self.separator),
             "peers:each" | "cluster:each" => self.list(nodes, node, name).join("\n"),
             "peers:json" | "cluster:json" => serde_json::json!(self.list(nodes, node, name)).to_string(),
             "seed" => seed.to_string(),
             "folder" => FOLDER.to_owned(),
-            "here" => self.here().display().to_string(),
+            "here" => here.display().to_string(),
             "address" if self.real_time && split(node).0 != CLIENTS => listening_address(nodes, node).to_string(),
             "advertised" => self.of(nodes, node, "address"),
             "name" | "number" | "address" | "port" => self.of(nodes, node, name),

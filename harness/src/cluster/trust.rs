@@ -59,7 +59,11 @@ impl ProgramCluster {
             return Ok(());
         }
         let commands: Vec<String> = self.commands().iter().map(|command| format!("`{command}`")).collect();
-        Err(NotAllowed(shown(&commands.join(", "), 1000)))
+        let shared = match self.share.as_slice() {
+            [] => String::new(),
+            directories => format!(", with write access to {}", shown(&directories.join(", "), 1000)),
+        };
+        Err(NotAllowed(shown(&commands.join(", "), 1000) + &shared))
     }
 
     /// All that decides what its programs do on this machine.
@@ -80,6 +84,7 @@ impl ProgramCluster {
         ]);
         // What was remembered without `copy` stays so.
         let all = if self.copy.is_empty() { all } else { json!([all, self.copy]) };
+        let all = if self.share.is_empty() { all } else { json!([all, { "share": self.share }]) };
         format!("{:x}", Sha256::digest(all.to_string()))
     }
 

@@ -30,7 +30,7 @@ use netsplit_workloads::{Client, Promise, Script, Shape, Workload};
 use turmoil::Sim;
 
 use crate::cluster::node_program::NodeProgram;
-use crate::cluster::{NotAllowed, ProgramCluster, Programs};
+use crate::cluster::{Mounts, NotAllowed, ProgramCluster, Programs};
 use crate::dialogue::Protocol;
 use crate::recording::{Mistake, Panicked, Recording};
 use maelstrom::Speaking;
@@ -271,4 +271,6 @@ pub(crate) struct Installed {
     pub(crate) clocks_begin: Option<Duration>,
     /// How they speak by their standard input and output, if they do.
     pub(crate) protocol: Option<Rc<dyn Protocol>>,
+    /// The host directories that they see in a special way.
+    pub(crate) mounts: Mounts,
 }

@@ -11,7 +11,7 @@ use netsplit_workloads::load::Keys;
 use netsplit_workloads::{Client, Script, Shape, Workload};
 
 use super::{Attempt, Deployment, Installed, Size, TICK_MS, Timing};
-use crate::cluster::{NO_REPLAY, NotAllowed, ProgramCluster, Programs};
+use crate::cluster::{NO_REPLAY, NotAllowed, ProgramCluster, Programs, Run};
 use crate::untrusted::quoted;
 
 /// The programs of this description.
@@ -96,13 +96,16 @@ impl Deployment for Described<'_> {
     fn programs(&self, run: &Size<'_>) -> Result<Option<Installed>, NotAllowed> {
         let cluster = self.0;
         cluster.check_allowed()?;
-        let nodes = cluster.programs(run.nodes, run.seed);
+        let mounts = cluster.mounts();
+        let values = Run { nodes: run.nodes, seed: run.seed, here: &mounts.path_in_node(cluster.here()) };
+        let nodes = cluster.programs_in(values);
         Ok(Some(Installed {
-            clients: cluster.client_programs(run.workload, run.nodes, run.seed, run.clients),
+            clients: cluster.client_programs(run.workload, values, run.clients),
             port: cluster.port,
             in_real_time: cluster.real_time.then(|| cluster.ports(&nodes)),
             clocks_begin: cluster.clocks_begin(),
             protocol: None,
+            mounts,
             nodes,
         }))
     }

@@ -10,8 +10,8 @@ use netsplit_systems::system::Fsync;
 use netsplit_workloads::{Client, Workload};
 
 use super::{Deployment, Installed, Size, TICK_MS, Timing};
-use crate::cluster::NotAllowed;
 use crate::cluster::node_program::NodeProgram;
+use crate::cluster::{Mounts, NotAllowed};
 
 /// How long the set-up may take, if there is one.
 const SETUP: Duration = Duration::from_secs(3);
@@ -64,6 +64,7 @@ impl Deployment for RustNodes {
             in_real_time: None,
             clocks_begin: None,
             protocol: None,
+            mounts: Mounts::default(),
         }))
     }
 

@@ -3,6 +3,7 @@
 mod client_programs;
 mod compose;
 mod faults;
+mod isolation;
 mod keys;
 mod protocols;
 mod routes;

@@ -126,7 +126,7 @@ impl<'c> Service<'c> {
         for (key, value) in self.keys.as_object().into_iter().flatten() {
             match key.as_str() {
                 "volumes" => left.push(format!(
-                    "make the paths of {value} relative to the node's folder; `copy` brings files there"
+                    "the volumes {value} are not mounted: each node writes to a private copy of these paths, and `copy` provides input files"
                 )),
                 "depends_on" => {
                     left.push("all nodes start at once: give `start` the time that it waits for others".into());

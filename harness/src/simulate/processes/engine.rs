@@ -21,6 +21,7 @@ use super::links::SimulatedLinks;
 use super::log::LogFile;
 use super::machine::Settings;
 use super::pace::Pace;
+use crate::cluster::Mounts;
 use crate::cluster::node_program::{NodeProgram, client_address, node_address};
 use crate::deployment::{Installed, Size};
 use crate::dialogue::Protocol;
@@ -96,7 +97,7 @@ impl Programs {
             redis: case.system.redis.filter(|_| case.redis == RedisKind::Server),
         };
         let Some(installed) = case.deployment().programs(&size)? else { return Ok(None) };
-        let Installed { nodes: mut programs, clients, port, in_real_time, clocks_begin, protocol } = installed;
+        let Installed { nodes: mut programs, clients, port, in_real_time, clocks_begin, protocol, mounts } = installed;
         let folder = RunFolder::new()?;
         let mut engine = if let Some(ports) = in_real_time {
             Cluster::Real(RealTime::new(folder.path(), ports)?.into())
@@ -111,13 +112,15 @@ impl Programs {
         for (at, name) in case.cluster().hosts().iter().enumerate() {
             let Some(program) = programs.remove(name) else { continue };
             let machine = Settings::new(machines[name].clone(), case.sync_takes(name), start);
-            let node = Node::new(&mut engine, (name, name, node_address(at)), program, machine)?;
+            let node = Node::new(&mut engine, (name, name, node_address(at)), program, &mounts, machine)?;
             nodes.push(if protocol.is_some() { node.talking() } else { node });
         }
         for (number, command) in clients.into_iter().enumerate() {
             let names = (CLIENTS, &*format!("{CLIENTS}{}", number + 1), client_address(number));
             let (program, machine) = (NodeProgram { command, ..NodeProgram::default() }, Machine::default());
-            nodes.push(Node::new(&mut engine, names, program, Settings::new(machine, SYNC_TAKES, start))?.talking());
+            nodes.push(
+                Node::new(&mut engine, names, program, &mounts, Settings::new(machine, SYNC_TAKES, start))?.talking(),
+            );
         }
         let (mut carrier, mut links) = (Carrier::default(), SimulatedLinks::of(case));
         for node in &nodes {
@@ -198,20 +201,22 @@ impl Node {
         engine: &mut Cluster,
         (name, folder, address): (&str, &str, Ipv4Addr),
         program: NodeProgram,
+        mounts: &Mounts,
         machine: Settings,
     ) -> Result<Node, NoPrograms> {
         let id = engine.add_node(netsplit_processes::Machine { name: folder.to_owned(), address })?;
         let NodeProgram { command, prepare, mut environment, files } = program;
-        if let Some(path) = command.first().and_then(|program| files::path_beside(program)) {
+        if let Some(path) = command.first().and_then(|program| files::path_beside(program, mounts)) {
             environment.entry("PATH".to_owned()).or_insert(path);
         }
-        let program = ready_to_start(&command, &environment)?.ok_or_else(|| NoPrograms::Missing(name.to_owned()))?;
+        let program =
+            ready_to_start(&command, &environment, mounts)?.ok_or_else(|| NoPrograms::Missing(name.to_owned()))?;
         Ok(Node {
             name: name.to_owned(),
             address,
             id,
             program,
-            prepare: ready_to_start(&prepare, &environment)?,
+            prepare: ready_to_start(&prepare, &environment, mounts)?,
             is_preparing: false,
             files,
             is_new: true,
@@ -231,9 +236,13 @@ impl Node {
 }
 
 /// The program of a command, with its variables; `None` for an empty one.
-fn ready_to_start(command: &[String], environment: &BTreeMap<String, String>) -> Result<Option<Program>, NoPrograms> {
+fn ready_to_start(
+    command: &[String],
+    environment: &BTreeMap<String, String>,
+    mounts: &Mounts,
+) -> Result<Option<Program>, NoPrograms> {
     let Some((path, arguments)) = command.split_first() else { return Ok(None) };
-    let program = Program::new(files::installed(path)?).args(arguments);
+    let program = mounts.program(files::installed(path)?).args(arguments);
     Ok(Some(environment.iter().fold(program, |program, (name, value)| program.env(name, value))))
 }
 

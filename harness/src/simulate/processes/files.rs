@@ -10,7 +10,7 @@ use netsplit_processes::Engine;
 use tempfile::TempDir;
 
 use super::NoPrograms;
-use crate::cluster::{self, ProgramCluster};
+use crate::cluster::{self, Mounts, ProgramCluster};
 
 /// The folder that all files of a run's programs are in. It is removed with this.
 pub(super) struct RunFolder(TempDir);
@@ -115,9 +115,10 @@ pub(super) fn installed(program: &str) -> Result<PathBuf, NoPrograms> {
 }
 
 /// The PATH for a program that is installed outside the usual folders: its scripts, and those that prepare it, call what stands beside it.
-pub(super) fn path_beside(program: &str) -> Option<String> {
+pub(super) fn path_beside(program: &str, mounts: &Mounts) -> Option<String> {
     const USUAL: &str = "/usr/local/bin:/usr/bin:/bin";
     let found = cluster::installed(program).filter(|_| !program.contains('/'))?;
+    let found = mounts.path_in_node(found);
     let folder = found.parent()?.to_str()?;
     USUAL.split(':').all(|usual| usual != folder).then(|| format!("{folder}:{USUAL}"))
 }
