@@ -35,6 +35,8 @@
 //! **Architecture invariant:** a checker knows nothing of simulations, networks, seeds or files. It is bounded, and past
 //! a bound it says unknown: never valid, never invalid.
 
+#[doc(hidden)]
+pub mod escape;
 pub mod formats;
 mod hash;
 pub mod history;

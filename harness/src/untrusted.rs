@@ -5,6 +5,8 @@ use std::fs::{self, File};
 use std::io::{self, Read};
 use std::path::Path;
 
+use netsplit_checker::escape;
+use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 /// The largest results that are read, of a run or of a campaign: far more than the largest that were ever written.
@@ -71,13 +73,27 @@ fn all(file: File, most_bytes: u64) -> io::Result<Vec<u8>> {
 
 /// The beginning of a text, as a part of a line.
 pub(crate) fn shown(text: &str, most: usize) -> String {
-    escaped(&text.chars().take(most).collect::<String>()).replace('\n', "\\n")
+    escape::text(&text.chars().take(most).collect::<String>(), &[])
 }
 
-/// Lines without any character that a terminal obeys.
+/// Escapes everything that a terminal or a CI runner would act on, except line feeds.
 pub(crate) fn escaped(text: &str) -> String {
-    let escape = |c: char| if c.is_control() && c != '\n' { c.escape_debug().to_string() } else { c.to_string() };
-    text.chars().map(escape).collect()
+    escape::text(text, &['\n'])
+}
+
+/// Like [`escaped`], but also keeps tabs, which indent backtraces in logs.
+pub(crate) fn escaped_for_file(text: &str) -> String {
+    escape::text(text, &['\n', '\t'])
+}
+
+/// Replaces control characters with spaces and escapes the rest like [`escaped`], for text in a paragraph or a table cell.
+pub(crate) fn single_line(text: &str) -> String {
+    escape::text(&text.replace(char::is_control, " "), &[])
+}
+
+/// Serializes a value as the contents of a JSON file that is safe to print.
+pub(crate) fn pretty_json(value: &impl Serialize) -> String {
+    escape::json(&serde_json::to_string_pretty(value).expect("netsplit's types have only string keys")) + "\n"
 }
 
 /// The longest line that a terminal is given of what may be untrusted, in characters.

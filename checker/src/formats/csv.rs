@@ -2,7 +2,7 @@
 //!
 //! `key` and `value` are compact JSON as in the canonical form, and empty for no value. The other cells are plain text;
 //! an empty one is none. What would be read as something else (an empty name, one that begins with `"`, a process that is
-//! a name of digits) is written as a JSON string.
+//! a name of digits) is written as a JSON string. So is text that a terminal, a CI runner or a spreadsheet would act on.
 
 use std::io::{self, Write};
 
@@ -16,7 +16,7 @@ use super::records::{Record, Records};
 use super::spreadsheet::Digits;
 use super::table::{self, Header};
 use super::{columns, own, times};
-use crate::{Actor, Event, History, Value};
+use crate::{Actor, Event, History, Value, escape};
 
 /// The history, what was assumed, and whether the table is one of our own.
 pub(super) fn read(input: &mut Input<'_>, shared: &mut Shared) -> Result<(History, Vec<String>, bool), FormatError> {
@@ -120,11 +120,16 @@ pub(super) fn write(history: &History, out: impl Write) -> io::Result<()> {
 }
 
 fn plain(text: &str) -> String {
-    if text.is_empty() || text.starts_with('"') { quoted(text) } else { text.to_owned() }
+    let is_ambiguous = text.is_empty() || text.starts_with('"');
+    if is_ambiguous || escape::is_formula(text) || escape::text(text, &[]) != text {
+        quoted(text)
+    } else {
+        text.to_owned()
+    }
 }
 
 fn quoted(text: &str) -> String {
-    serde_json::Value::from(text).to_string()
+    escape::json(&serde_json::Value::from(text).to_string())
 }
 
 fn json(value: &Value) -> io::Result<String> {
@@ -132,5 +137,37 @@ fn json(value: &Value) -> io::Result<String> {
     if !value.is_nil() {
         write_value(&mut cell, value)?;
     }
-    String::from_utf8(cell).map_err(io::Error::other)
+    Ok(escape::json(std::str::from_utf8(&cell).map_err(io::Error::other)?))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use crate::formats::{self, Format};
+    use crate::{Actor, Event, History, Kind, Value};
+
+    #[test]
+    fn hostile_text_is_escaped_and_read_back_unchanged() {
+        for text in ["=1+1", " @SUM(A1)", "-2+3", "a\x1b[0m\r\n::error::b", "##[error]", "\u{202e}\u{9b}\x7f", "\t=1"] {
+            let event = Event {
+                index: 0,
+                time: Duration::ZERO,
+                process: Actor::Other(text.into()),
+                node: Some(text.into()),
+                kind: Kind::Info,
+                f: text.into(),
+                key: Value::text(text),
+                value: Value::list([Value::text(text)]),
+                error: Some(text.into()),
+            };
+            let (history, mut bytes) = (History { events: vec![event] }, Vec::new());
+            super::write(&history, &mut bytes).unwrap();
+            for cell in &::csv::Reader::from_reader(&bytes[..]).records().next().unwrap().unwrap() {
+                assert!(cell.bytes().all(|byte| matches!(byte, b' '..=b'~')) && !cell.contains("##["), "{cell:?}");
+                assert!(!cell.trim_start().starts_with(['=', '+', '-', '@']), "{cell:?}");
+            }
+            assert_eq!(formats::read(&bytes[..], Some(Format::Csv)).unwrap().history, history);
+        }
+    }
 }

@@ -237,8 +237,8 @@ pub fn files(capsule: &Capsule, recording: &Recording, results: &Results, report
         formats::write(format, &recording.history, &mut bytes).map(|()| bytes)
     };
     Ok(vec![
-        ("capsule.json", json(capsule).into_bytes()),
-        ("results.json", json(results).into_bytes()),
+        ("capsule.json", untrusted::pretty_json(capsule).into_bytes()),
+        ("results.json", untrusted::pretty_json(results).into_bytes()),
         ("history.jsonl", history(Format::Jsonl)?),
         ("history.csv", history(Format::Csv)?),
         (LOG, recording.log.as_bytes().to_vec()),
@@ -277,7 +277,7 @@ pub(crate) fn make_folder(out: &Path) -> Result<(), String> {
 
 /// Replaces a capsule's file, whole or not at all.
 pub fn write_capsule(file: &Path, capsule: &Capsule) -> io::Result<()> {
-    write_whole(file, json(capsule))
+    write_whole(file, untrusted::pretty_json(capsule))
 }
 
 /// Replaces a file, whole or not at all.
@@ -290,13 +290,6 @@ pub(crate) fn write_whole(file: &Path, content: impl AsRef<[u8]>) -> io::Result<
         let _left_there = fs::remove_file(&unfinished);
     }
     written
-}
-
-/// Pretty JSON of anything of ours.
-fn json(value: &impl Serialize) -> String {
-    let mut text = serde_json::to_string_pretty(value).expect("our types have a JSON form");
-    text.push('\n');
-    text
 }
 
 /// Makes the `latest` beside a run's folder a link to it, or where links can't be made, a file that names it.

@@ -9,6 +9,7 @@ use std::io::{ErrorKind, Write};
 use std::sync::OnceLock;
 
 use console::{Style, Term};
+use netsplit_checker::escape;
 use serde::Serialize;
 use textwrap::{Options, WordSplitter, wrap};
 
@@ -107,7 +108,7 @@ pub(super) fn say_verdict(line: &str, overall: Overall) {
 /// A line of a finding, which goes on further to the right where a terminal is too narrow for it.
 pub(super) fn say_indented(line: &str) {
     if !is_json() {
-        print(&fitted(&shown(line), columns(), EVIDENCE_INDENT));
+        print(&fitted(&shown(line).replace('\n', "\\n"), columns(), EVIDENCE_INDENT));
     }
 }
 
@@ -142,8 +143,26 @@ fn coloured(style: &Style, text: &str) -> String {
     if wanted { style.clone().force_styling(true).apply_to(text).to_string() } else { text.to_owned() }
 }
 
-/// A line for everybody, as it is: what was asked for is itself a text.
+/// Prints text in every output mode. The caller escapes control characters before it adds colors.
+///
+/// CI commands are disabled here, after wrapping, because wrapping can move `::` to the start of a line.
 pub(super) fn print(line: &str) {
+    write_line(&escape::disable_ci_commands(line));
+}
+
+/// Prints a JSON document.
+pub(super) fn print_json(document: &str) {
+    write_line(&escape::json(document));
+}
+
+/// Prints one of netsplit's own GitHub Actions commands. The text inside the command may be untrusted.
+pub(super) fn print_workflow_command(command: &str) {
+    if !is_json() {
+        write_line(&format!("::{}", shown(command.trim_start_matches(':'))));
+    }
+}
+
+fn write_line(line: &str) {
     match writeln!(std::io::stdout().lock(), "{line}") {
         // A reader that went away (`| head`) ends the output, not the command.
         Err(error) if error.kind() != ErrorKind::BrokenPipe => drop(UNHEARD.set(error.to_string())),
@@ -177,7 +196,7 @@ pub(super) fn tell(kind: &str, body: &impl Serialize) {
         body: &'a T,
     }
     if is_json() {
-        print(&serde_json::to_string(&Document { kind, body }).expect("what is printed has names as keys"));
+        print_json(&serde_json::to_string(&Document { kind, body }).expect("what is printed has names as keys"));
     }
 }
 

@@ -2,11 +2,12 @@
 
 use super::Failure;
 use super::config::PlanArguments;
-use super::output::{is_json, print};
+use super::output::{is_json, print, print_json};
 use crate::plan::case::Case;
 use crate::plan::schedule::{self, ByHand};
 use crate::registry::Registry;
 use crate::report::count;
+use crate::untrusted::escaped;
 
 /// Arguments of `plan`.
 #[derive(clap::Args)]
@@ -26,11 +27,11 @@ pub(super) fn plan(arguments: &Arguments, registry: &Registry) -> Result<u8, Fai
     let source = arguments.plan.source(registry)?;
     let case = source.case(arguments.seed).map_err(Failure::wrong_use)?;
     if is_json() {
-        print(&serde_json::to_string(&case.plan).expect("a plan has a JSON form"));
+        print_json(&serde_json::to_string(&case.plan).expect("a plan has a JSON form"));
     } else if arguments.json {
-        print(&serde_json::to_string_pretty(&case.plan).expect("a plan has a JSON form"));
+        print_json(&serde_json::to_string_pretty(&case.plan).expect("a plan has a JSON form"));
     } else {
-        print(&heading(&case, &source.by_hand(&case)));
+        print(&escaped(&heading(&case, &source.by_hand(&case))));
         let by_hand = ByHand { schedule: case.schedule.clone(), syncs_ms: case.syncs_ms.clone() };
         print(schedule::write(&by_hand).trim_end());
     }

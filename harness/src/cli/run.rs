@@ -25,6 +25,7 @@ use crate::registry::Registry;
 use crate::report::words::about;
 use crate::simulate::{NoPrograms, NoRun, Unfinished, redis_server};
 use crate::sweep::jobs::Jobs;
+use crate::untrusted::{escaped, shown};
 
 const EXAMPLES: &str = "\
 Examples:
@@ -258,7 +259,7 @@ fn not_run(folder: &Path, Unfinished { reason, log }: Unfinished) -> NotDone {
     };
     let mut message = reason.to_string();
     if !log.is_empty() {
-        let text = format!("{log}{message}\n").into_bytes();
+        let text = format!("{log}{}\n", escaped(&message)).into_bytes();
         match capsule::write(folder, &vec![(capsule::LOG, text)]).and_then(|()| capsule::point_latest(folder)) {
             Ok(()) => message = format!("{message}\n            log     {}", folder.join(capsule::LOG).display()),
             Err(error) => return NotDone::Files(unwritten(folder, &error)),
@@ -339,7 +340,8 @@ fn line(run: &Finished, varies: bool) -> String {
     if !results.stuck.is_empty() {
         lines.push(format!("nodes had {} after the last heal to answer", about(run.case.time_to_come_back())));
     }
-    lines.join("\n            ")
+    // A line feed in a quoted error would let the program forge a line of this summary.
+    lines.iter().map(|line| shown(line, usize::MAX)).collect::<Vec<_>>().join("\n            ")
 }
 
 /// What a run was drawn with that its command does not say.

@@ -13,6 +13,11 @@ use tracing_subscriber::fmt::format::Writer;
 use tracing_subscriber::fmt::time::FormatTime;
 use tracing_subscriber::layer::SubscriberExt;
 
+use crate::untrusted::escaped_for_file;
+
+/// The maximum size of a run's log. Later lines are dropped.
+const MAX_LOG_BYTES: usize = 128 << 20;
+
 /// The lines so far.
 #[derive(Clone, Default)]
 pub(crate) struct Log(Arc<Mutex<Vec<u8>>>);
@@ -23,9 +28,10 @@ impl Log {
         self.0.lock().expect("no holder panics").extend_from_slice(text.as_bytes());
     }
 
+    /// Removes the log and returns it with control characters and CI commands escaped.
     pub(crate) fn take(&self) -> String {
         let bytes = std::mem::take(&mut *self.0.lock().expect("no holder panics"));
-        String::from_utf8_lossy(&bytes).into_owned()
+        escaped_for_file(&String::from_utf8_lossy(&bytes))
     }
 }
 
@@ -111,7 +117,13 @@ impl<'a> MakeWriter<'a> for Log {
 
 impl io::Write for Log {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        self.0.lock().expect("no holder panics").extend_from_slice(bytes);
+        let mut log = self.0.lock().expect("no holder panics");
+        if log.len() < MAX_LOG_BYTES {
+            log.extend_from_slice(bytes);
+            if log.len() >= MAX_LOG_BYTES {
+                writeln!(log, "The log reached its limit of {} MiB. Later lines are omitted.", MAX_LOG_BYTES >> 20)?;
+            }
+        }
         Ok(bytes.len())
     }
 

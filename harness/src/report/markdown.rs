@@ -1,9 +1,12 @@
 //! The report as Markdown, for issues and terminals.
 
+use netsplit_checker::escape::is_unprintable;
+
 use super::document::{Block, Section};
 use super::story::Story;
 use super::table::Table;
 use super::{headline, outline, summary};
+use crate::untrusted;
 
 /// The whole text.
 pub(super) fn markdown(story: &Story<'_>) -> String {
@@ -55,6 +58,7 @@ impl Text {
             // its numbers are in a table beside it
             Block::Figure(..) => {}
             Block::Command(command) => {
+                let command = untrusted::escaped(command);
                 let indented: Vec<String> = command.lines().map(|line| format!("    {line}")).collect();
                 self.line(&indented.join("\n"));
             }
@@ -104,6 +108,7 @@ pub(crate) fn escaped(text: &str) -> String {
             '#' => out.push_str("&#35;"),
             '@' => out.push_str("&#64;"),
             c if c.is_control() => out.push(' '),
+            c if is_unprintable(c) => out.extend(c.escape_unicode()),
             c => out.push(c),
         }
     }

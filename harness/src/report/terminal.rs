@@ -1,6 +1,7 @@
 //! The report on a terminal: wrapped to its width, in colour where that is wanted.
 
 use console::{Style, measure_text_width};
+use netsplit_checker::escape;
 use textwrap::{Options, wrap};
 
 use super::document::{Block, Piece, Section, pieces};
@@ -8,6 +9,7 @@ use super::story::Story;
 use super::table::Table;
 use super::{headline, outline, summary};
 use crate::judge::Overall;
+use crate::untrusted::single_line;
 
 /// What is written on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -39,7 +41,8 @@ pub(super) fn terminal(story: &Story<'_>, paper: Paper) -> String {
             out.blocks(&blocks);
         }
     }
-    out.out
+    // Wrapping can move `::` to the start of a line.
+    escape::disable_ci_commands(&out.out).into_owned()
 }
 
 /// The colour of a verdict.
@@ -76,14 +79,14 @@ impl Text {
 
     fn heading(&mut self, title: &str) {
         self.gap();
-        for line in wrap(&plain(title), self.paper.width) {
+        for line in wrap(&single_line(title), self.paper.width) {
             let line = self.styled(&Style::new().bold(), &line);
             self.line(&line);
         }
     }
 
     fn paragraph(&mut self, text: &str, first: &str, later: &str) {
-        let text = plain(text);
+        let text = single_line(text);
         let lines = wrap(&text, Options::new(self.paper.width).initial_indent(first).subsequent_indent(later));
         for line in lines {
             let line = self.with_operations(&line.replace('\u{a0}', " "));
@@ -130,7 +133,7 @@ impl Text {
             // neither fits, and both are on the page
             Block::Figure(..) | Block::More(..) => {}
             Block::Command(command) => {
-                let command = self.styled(&Style::new().green(), &plain(command));
+                let command = self.styled(&Style::new().green(), &single_line(command));
                 self.line(&format!("    {command}"));
             }
             Block::Link(what, url) => self.paragraph(&format!("{what}: {url}"), "  ", "  "),
@@ -150,7 +153,7 @@ impl Text {
     /// In columns if they fit, the last of them wrapped where that helps, else a row after the other.
     fn table(&mut self, table: &Table) {
         let columns = 0..table.head.len();
-        let cell = |cells: &[String], at: usize| cells.get(at).map(|cell| plain(cell)).unwrap_or_default();
+        let cell = |cells: &[String], at: usize| cells.get(at).map(|cell| single_line(cell)).unwrap_or_default();
         let widths: Vec<usize> = columns
             .map(|at| {
                 let cells = table.rows.iter().map(|row| measure_text_width(&cell(&row.cells, at)));
@@ -165,7 +168,7 @@ impl Text {
             for row in &table.rows {
                 let cells = row.cells.iter().zip(&widths).take(widths.len() - 1);
                 let padded = cells.map(|(text, width)| {
-                    let text = plain(text);
+                    let text = single_line(text);
                     let space = " ".repeat(width.saturating_sub(measure_text_width(&text)));
                     format!("  {text}{space}")
                 });
@@ -203,9 +206,4 @@ impl Text {
         }
         self.gap();
     }
-}
-
-/// Text that can't move the cursor, set a title or change a colour.
-fn plain(text: &str) -> String {
-    text.chars().map(|c| if c.is_control() { ' ' } else { c }).collect()
 }

@@ -30,6 +30,7 @@ use crate::plan::seeds;
 use crate::registry::Registry;
 use crate::shrink::{Options, Size, shrink};
 use crate::sweep::campaign::regressions::{self, Kept};
+use crate::untrusted::escaped;
 
 /// Begins an exploration of `system`: five nodes, ten clients, 30 simulated seconds, partitions and crashes, seeds 0 to 9.
 ///
@@ -138,7 +139,7 @@ impl Exploration {
         if let Some(found) = explored.found {
             panic!("{found}");
         }
-        assert!(explored.valid > 0, "no run tested anything: {}", explored.empty.unwrap_or_default());
+        assert!(explored.valid > 0, "no run tested anything: {}", escaped(&explored.empty.unwrap_or_default()));
     }
 
     /// Looks for the bugs that are kept, then explores until something is found. Panics if a name is unknown, a size is none
@@ -184,7 +185,7 @@ impl Exploration {
                     return Some(Found { kept: Some(why), ..self.store(trial, signature, None) });
                 }
                 (Kept::Same, None) => {}
-                (_, None) => eprintln!("{why}"),
+                (_, None) => eprintln!("{}", escaped(&why)),
             }
         }
         None
@@ -236,7 +237,7 @@ impl Exploration {
 }
 
 fn trial(case: Case) -> Trial {
-    Trial::of(case).unwrap_or_else(|error| panic!("{error}"))
+    Trial::of(case).unwrap_or_else(|error| panic!("{}", escaped(&error.to_string())))
 }
 
 fn cores() -> usize {
@@ -315,6 +316,14 @@ impl Found {
 /// What was found, in words, and how to see it again.
 impl fmt::Display for Found {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let mut text = String::new();
+        self.write_unescaped(&mut text)?;
+        f.write_str(&escaped(&text))
+    }
+}
+
+impl Found {
+    fn write_unescaped(&self, f: &mut impl fmt::Write) -> fmt::Result {
         let case = &self.trial.case;
         writeln!(f, "{} under {}, seed {}: {}", case.system.name, case.nemesis, case.seed, self.signature.anomaly)?;
         if let Some(evidence) = self.evidence() {

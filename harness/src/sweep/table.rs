@@ -1,6 +1,7 @@
 //! A sheet: rows and columns of text, for a terminal, for Markdown, and for other programs.
 
 use console::{measure_text_width, pad_str};
+use netsplit_checker::escape;
 
 use crate::report::escaped_for_markdown;
 
@@ -50,25 +51,34 @@ impl Table {
         lines().map(line).collect()
     }
 
-    /// For Markdown. A cell that begins with `[` is a link that its writer escaped.
+    /// For Markdown. A cell that consists of one link is kept, so its writer must escape the link's text.
     pub fn markdown(&self) -> String {
         let cell = |text: &String| {
-            if text.starts_with('[') { text.clone() } else { escaped_for_markdown(text) }
+            if is_link(text) { text.clone() } else { escaped_for_markdown(text) }
         };
         let line = |cells: &Vec<String>| format!("| {} |\n", cells.iter().map(cell).collect::<Vec<_>>().join(" | "));
         let rule = format!("|{}\n", " --- |".repeat(self.head.len()));
         line(&self.head) + &rule + &self.rows.iter().map(line).collect::<String>()
     }
 
-    /// As RFC 4180 has it.
+    /// As RFC 4180 has it. Control characters are escaped, and an apostrophe keeps a spreadsheet from evaluating a formula.
     pub fn csv(&self) -> String {
         let mut writer = csv::Writer::from_writer(Vec::new());
         for line in std::iter::once(&self.head).chain(&self.rows) {
-            writer.write_record(line).expect("every line has as many cells, and memory takes them all");
+            let cells = line.iter().map(|cell| escape::text(cell, &[]));
+            let cells = cells.map(|cell| if escape::is_formula(&cell) { format!("'{cell}") } else { cell });
+            writer.write_record(cells).expect("every line has as many cells, and memory takes them all");
         }
         let bytes = writer.into_inner().expect("memory takes them all");
         String::from_utf8(bytes).expect("what was written is text")
     }
+}
+
+/// Returns whether a cell has the form `[text](target)` and contains no HTML, no other link and no cell separator.
+fn is_link(cell: &str) -> bool {
+    let is_plain = |part: &str| !part.contains(|c| "[]<>|".contains(c) || escape::is_unprintable(c));
+    let parts = cell.strip_prefix('[').and_then(|rest| rest.strip_suffix(')')?.split_once("]("));
+    parts.is_some_and(|(text, target)| is_plain(text) && is_plain(target))
 }
 
 /// A row, with the names of its columns.
@@ -106,5 +116,13 @@ mod tests {
         let seen: Vec<&str> = table.rows().map(|row| row.text("seen")).collect();
         assert_eq!(seen, ["x, \"y\"", "<b>"]);
         assert_eq!(table.markdown(), "| bug | seen |\n| --- | --- |\n| a\\|b | x, \"y\" |\n| [c](d) | &lt;b&gt; |\n");
+    }
+
+    #[test]
+    fn cells_cannot_inject_formulas_or_markup() {
+        let mut table = Table::new(&["a", "b", "c"]);
+        table.rows.push(vec!["=1+1".into(), "-5".into(), "[x]<b>\u{202e}\r".into()]);
+        assert_eq!(table.csv(), "a,b,c\n'=1+1,-5,[x]<b>\\u{202e}\\r\n");
+        assert!(table.markdown().ends_with("| =1+1 | -5 | \\[x\\]&lt;b&gt;\\u{202e}  |\n"));
     }
 }

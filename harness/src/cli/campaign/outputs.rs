@@ -129,7 +129,7 @@ pub(in crate::cli) fn tell(outcome: &Outcome, folder: &Path, telling: &Outputs) 
     append_to_page(&summary::markdown(outcome))?;
     if std::env::var_os("GITHUB_ACTIONS").is_some() {
         for line in github::annotations(outcome) {
-            say_finding(&line);
+            output::print_workflow_command(&line);
         }
     }
     if telling.issues {

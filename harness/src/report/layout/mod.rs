@@ -8,6 +8,8 @@ use base64::engine::general_purpose::STANDARD;
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use sha2::{Digest, Sha256};
 
+use crate::untrusted::escaped_for_file;
+
 const STYLE: &str = include_str!("page.css");
 
 /// Sorts and filters the rows of a table.
@@ -28,6 +30,8 @@ pub(crate) struct Page<'a> {
 impl Page<'_> {
     /// The page with this `header` and `main`; `class` is that of its body.
     pub(crate) fn html(&self, class: Option<&str>, header: &Markup, main: &Markup) -> String {
+        // `maud` escapes markup, but it lets control characters and bidi overrides through.
+        let [header, main] = [header, main].map(|markup| PreEscaped(escaped_for_file(&markup.0)));
         let page = html! {
             (DOCTYPE)
             html lang="en" {
@@ -35,7 +39,7 @@ impl Page<'_> {
                     meta charset="utf-8";
                     meta http-equiv="Content-Security-Policy" content=(policy(self.scripts, self.may_ask));
                     meta name="viewport" content="width=device-width, initial-scale=1";
-                    title { (self.title) }
+                    title { (escaped_for_file(self.title)) }
                     style { (PreEscaped(STYLE)) (PreEscaped(self.style)) }
                 }
                 body class=[class] {

@@ -127,8 +127,7 @@ impl Searches<'_> {
         }
         let finding = self.searched(due, &own, &name, searches);
         if finding.folder.is_some() {
-            let text = serde_json::to_string_pretty(&finding).expect("a finding has a JSON form");
-            put(&own, FOUND, &(text + "\n"))?;
+            put(&own, FOUND, &untrusted::pretty_json(&finding))?;
         }
         Ok(finding)
     }

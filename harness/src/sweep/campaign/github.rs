@@ -11,6 +11,7 @@ use super::findings::Finding;
 use super::outcome::Outcome;
 use super::regressions::Kept;
 use super::summary;
+use crate::untrusted::single_line;
 
 /// GitHub shows ten annotations of a step, and leaves out the others.
 const MOST_ANNOTATIONS: usize = 10;
@@ -64,8 +65,10 @@ pub fn issues(outcome: &Outcome, most: usize) -> Vec<Issue> {
             spec.seeds_in_words(),
             spec.netsplit
         );
-        let title = title.chars().take(LONGEST_TITLE).collect();
-        Issue { title, mark, body: summary::body(finding, outcome) + &foot }
+        let title = single_line(&title).chars().take(LONGEST_TITLE).collect();
+        // GitHub looks for mentions after it has decoded entities. A zero-width space keeps quoted text from notifying anyone.
+        let body = summary::body(finding, outcome).replace("&#64;", "&#64;&#8203;");
+        Issue { title, mark, body: body + &foot }
     };
     outcome.new_findings().take(most).map(issue).collect()
 }

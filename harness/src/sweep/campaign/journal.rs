@@ -66,9 +66,7 @@ impl Journal {
 }
 
 fn line(record: &RunRecord) -> String {
-    let mut line = serde_json::to_string(record).expect("a record has a JSON form");
-    line.push('\n');
-    line
+    netsplit_checker::escape::json(&serde_json::to_string(record).expect("a record has a JSON form")) + "\n"
 }
 
 /// The finished runs, one after the other: there may be more than fit the memory.

@@ -9,6 +9,7 @@ use super::regressions::Kept;
 use super::spec::Spec;
 use super::summary;
 use crate::report::count;
+use crate::untrusted::escaped_for_file;
 
 /// The text of `junit.xml`.
 pub fn xml(outcome: &Outcome) -> String {
@@ -236,15 +237,13 @@ fn own_suite(outcome: &Outcome) -> Suite {
 /// For XML 1.0, which has no form at all for most control characters.
 fn escaped(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
-    for c in text.chars() {
+    for c in escaped_for_file(text).chars() {
         match c {
             '&' => out.push_str("&amp;"),
             '<' => out.push_str("&lt;"),
             '>' => out.push_str("&gt;"),
             '"' => out.push_str("&quot;"),
             '\n' => out.push_str("&#10;"),
-            '\t' => out.push('\t'),
-            c if c.is_control() || matches!(c, '\u{fffe}' | '\u{ffff}') => out.extend(c.escape_unicode()),
             c => out.push(c),
         }
     }

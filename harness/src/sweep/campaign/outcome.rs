@@ -276,9 +276,7 @@ impl Outcome {
 
     /// As the text of `results.json`.
     pub fn json(&self) -> String {
-        let mut text = serde_json::to_string_pretty(self).expect("an outcome has a JSON form");
-        text.push('\n');
-        text
+        crate::untrusted::pretty_json(self)
     }
 }
 
