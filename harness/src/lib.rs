@@ -54,6 +54,7 @@ mod notice;
 pub mod pipeline;
 pub mod plan;
 pub mod prelude;
+mod real_duration;
 pub mod recording;
 pub mod registry;
 pub mod report;

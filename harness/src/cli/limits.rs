@@ -6,6 +6,7 @@ use std::io::BufRead;
 use std::sync::OnceLock;
 use std::time::Duration;
 
+use clap::builder::RangedU64ValueParser;
 use netsplit_checker::formats::{self, Format, FormatError, Imported, Unpacking};
 use netsplit_checker::txn::appends::Appends;
 use netsplit_checker::txn::plain_sessions::PlainSessions;
@@ -21,18 +22,21 @@ pub(super) struct Arguments {
     #[arg(long = "max-memory", value_name = "BYTES", value_parser = bytes)]
     memory: Option<u64>,
     /// The longest search for an order of the operations, such as `10m`; after it the verdict is unknown
-    #[arg(long = "max-time", value_name = "TIME", default_value = "1m", value_parser = humantime::parse_duration)]
+    #[arg(long = "max-time", value_name = "TIME", default_value = "1m", value_parser = crate::real_duration::parse)]
     time: Duration,
     /// The longest line or operation
     #[arg(long = "max-line", value_name = "BYTES", default_value = "256M", value_parser = bytes)]
     line: u64,
     /// The deepest nesting of values
-    #[arg(long = "max-depth", value_name = "LEVELS", default_value_t = 128)]
+    #[arg(long = "max-depth", value_name = "LEVELS", default_value_t = 128, value_parser = RangedU64ValueParser::<usize>::new().range(..=MAX_DEPTH))]
     depth: usize,
     /// How many times as long as packed a file may be that is packed with gzip
     #[arg(long = "max-ratio", value_name = "TIMES", default_value_t = Unpacking::default().most_times)]
     ratio: u64,
 }
+
+/// The upper limit of `--max-depth`. Values are parsed recursively, so deeper nesting could overflow the stack.
+const MAX_DEPTH: u64 = 1000;
 
 static GIVEN: OnceLock<Arguments> = OnceLock::new();
 

@@ -99,7 +99,7 @@ pub(super) struct Arguments {
     #[arg(long, value_name = "NAMES", value_delimiter = ',', requires = "servers")]
     only: Vec<String>,
     /// CPU time for each server: a third each to search, to shrink, and for the stronger setting; a run that has begun is finished
-    #[arg(long, value_name = "TIME", default_value = "5m", value_parser = humantime::parse_duration, requires = "servers")]
+    #[arg(long, value_name = "TIME", default_value = "5m", value_parser = crate::real_duration::parse, requires = "servers")]
     budget: Duration,
     /// Where matrix.html, matrix.md, matrix.csv and the gallery go; `results` if left out, `results/quick` with --quick
     #[arg(long)]

@@ -9,6 +9,7 @@ use super::smallest::{Smallest, now};
 use super::{Failure, bar, cores, interrupt, named_run, tell_evidence};
 use crate::again::Caller;
 use crate::capsule;
+use crate::real_duration;
 use crate::registry::Registry;
 use crate::shrink::{Options, Shrunk, Size, shrink as search};
 
@@ -32,8 +33,9 @@ pub(super) struct Arguments {
 }
 
 /// A duration, or a number of seconds.
-fn budget(text: &str) -> Result<Duration, humantime::DurationError> {
-    text.parse().map_or_else(|_| humantime::parse_duration(text), |seconds| Ok(Duration::from_secs(seconds)))
+fn budget(text: &str) -> Result<Duration, String> {
+    text.parse()
+        .map_or_else(|_| real_duration::parse(text), |seconds| real_duration::validate(Duration::from_secs(seconds)))
 }
 
 /// The exit code is that of the verdict of the shrunk run, unless an interrupt ended the search.

@@ -80,6 +80,9 @@ impl ProgramCluster {
                 ));
             }
         }
+        if let Err(flaw) = self.check_limits() {
+            return Some(flaw);
+        }
         let nodes = self.node_names(self.nodes);
         let unknown = |name: &str| format!("there is no node `{name}`; there are {}", nodes.join(", "));
         if let Some(name) = self.node.keys().find(|name| !nodes.contains(name)) {
@@ -117,7 +120,7 @@ impl ProgramCluster {
     }
 
     /// Every text that a node is started with.
-    fn texts_of_nodes(&self) -> impl Iterator<Item = &Template<OfNode>> {
+    pub(super) fn texts_of_nodes(&self) -> impl Iterator<Item = &Template<OfNode>> {
         let of_nodes = self.node.values().flat_map(|node| node.environment.values().chain(node.files.values()));
         let of_others = self.also.values().flat_map(|also| also.environment.values().chain(also.files.values()));
         let own = self.environment.values().chain(self.files.values());

@@ -14,6 +14,7 @@
 //! |---|---|
 //! | `file` | reads it; what is wrong is told with its line |
 //! | `flaw` | what can't be, though it is well formed |
+//! | `limits` | the limits on its numbers and sizes |
 //! | [`template`], [`words`] | texts and commands with placeholders |
 //! | [`request`], `answer` | a request, and what may be concluded from its answer |
 //! | [`workloads`] | what clients can do, and the requests that do it |
@@ -44,6 +45,7 @@ mod file;
 mod flaw;
 mod identity;
 mod leader;
+mod limits;
 pub mod lines;
 pub(crate) mod load;
 mod monotonic;
@@ -79,6 +81,7 @@ pub use client::by_requests;
 pub use file::{BadFile, read};
 pub use identity::Programs;
 pub(crate) use identity::{difference, digests, entries, installed};
+pub(crate) use limits::MAX_NODES;
 use lines::ClientProgram;
 pub(crate) use mounts::Mounts;
 pub(crate) use programs::Run;

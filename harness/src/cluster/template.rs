@@ -86,7 +86,7 @@ fn parts(mut text: &str) -> Vec<Part<'_>> {
         let inside = &text[open + 1..];
         let is_kept = inside.starts_with('{');
         let inside = inside.strip_prefix('{').unwrap_or(inside);
-        let end = inside.find('}').filter(|end| is_name(&inside[..*end]));
+        let end = inside.find(['{', '}']).filter(|end| inside[*end..].starts_with('}') && is_name(&inside[..*end]));
         let closes = end.is_some_and(|end| !is_kept || inside[end..].starts_with("}}"));
         let Some(end) = end.filter(|_| closes) else {
             from = open + 1;

@@ -15,10 +15,11 @@ use netsplit_systems::node::REDIS;
 use netsplit_systems::system::{Claim, System};
 use netsplit_workloads::{Client, Planned, Promise, Shape, Workload};
 
+use crate::cluster::ProgramCluster;
 use crate::deployment::{self, Deployment};
 use crate::plan::SYNC_TAKES;
 use crate::plan::faults::Faults;
-use crate::plan::limits::{self, MOST_CLIENTS, MOST_LENGTH_MS, MOST_NODES, MOST_OPERATIONS, within};
+use crate::plan::limits::{self, MAX_STEPS, MOST_CLIENTS, MOST_LENGTH_MS, MOST_NODES, MOST_OPERATIONS, within};
 use crate::plan::{BadConfig, Config, FORMAT, Plan};
 use crate::registry::Registry;
 
@@ -62,7 +63,14 @@ impl Case {
         within("the number of clients", config.clients as u64, 1, MOST_CLIENTS)?;
         within("the time limit in milliseconds", length_ms, 100, MOST_LENGTH_MS)?;
         within("the rate", u64::from(config.rate), 1, 100_000)?;
-        within("the number of operations", u64::from(config.rate) * length_ms / 1000, 0, MOST_OPERATIONS)?;
+        let operations = u64::from(config.rate) * length_ms / 1000;
+        within("the number of operations", operations, 0, MOST_OPERATIONS)?;
+        // A cluster that was built in code or read from a campaign directory has not been validated yet.
+        if let Some(reason) = registry.deployment().flaw() {
+            return Err(BadConfig::Inconsistent(reason));
+        }
+        let steps = operations * registry.cluster().map_or(1, ProgramCluster::max_steps_per_operation);
+        within("operations × the maximum transaction length", steps, 0, MAX_STEPS)?;
         let system = registry.system(&config.system)?;
         let workload = registry.workload(&config.workload)?;
         let deployment = registry.deployment();

@@ -7,10 +7,12 @@ use serde_json::Value;
 use crate::plan::{BadConfig, Plan};
 
 /// Five times what the largest comparison needs.
-pub(crate) const MOST_NODES: u64 = 128;
+pub(crate) const MOST_NODES: u64 = crate::cluster::MAX_NODES;
 pub(crate) const MOST_CLIENTS: u64 = 10_000;
 pub(crate) const MOST_LENGTH_MS: u64 = 24 * 60 * 60 * 1000;
 pub(crate) const MOST_OPERATIONS: u64 = 10_000_000;
+/// The maximum number of operations, multiplied by the maximum length of a transaction.
+pub(crate) const MAX_STEPS: u64 = 4 * MOST_OPERATIONS;
 const MOST_FAULTS: u64 = 10_000;
 const MOST_PULSES: u64 = 1_000_000;
 const MOST_WAIT_MS: u64 = 60 * 60 * 1000;

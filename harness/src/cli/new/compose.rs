@@ -1,16 +1,23 @@
 //! `netsplit new --compose`: a cluster's file from a compose file as far as that goes, and what is left to do.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use toml::Value as Toml;
 
 use super::service::Service;
 use super::{Failure, say, write, yaml};
+use crate::cluster::MAX_NODES;
 use crate::cluster::template::{OfNode, Template};
 use crate::untrusted::{self, quoted, shown};
 
 const LARGEST_BYTES: u64 = 1 << 20;
+
+/// The maximum size of all service definitions, where each service counts once for each replica.
+const MAX_SERVICES_BYTES: usize = 2 << 20;
+
+/// The maximum distance between a user name and the `@` of its URL.
+const MAX_USER_INFO_CHARS: usize = 256;
 
 const OVER_HTTP: &str = "read = { get = \"/kv/{key}\" }\nwrite = { put = \"/kv/{key}\", body = \"{value}\" }";
 const OVER_REDIS: &str = "read = { redis = \"GET {key}\" }\nwrite = { redis = \"SET {key} {value}\" }";
@@ -21,6 +28,7 @@ pub(super) fn convert(compose: &Path) -> Result<u8, Failure> {
     let document = yaml::read(&text).map_err(wrong)?;
     let services = document["services"].as_object().into_iter().flatten().map(|(name, keys)| Service { name, keys });
     let services: Vec<_> = services.filter(|service| service.replicas() > 0).collect();
+    check_limits(&services).map_err(wrong)?;
     let nodes = Nodes::of(&services).ok_or_else(|| wrong("it has no `services`".into()))?;
     let path = compose.with_file_name("netsplit.toml");
     if path.symlink_metadata().is_ok() {
@@ -39,6 +47,27 @@ pub(super) fn convert(compose: &Path) -> Result<u8, Failure> {
     }
     say(&format!("run     netsplit run --cluster {} --nemesis none", quoted(&path.display().to_string())));
     Ok(0)
+}
+
+fn check_limits(services: &[Service<'_>]) -> Result<(), String> {
+    let (mut nodes, mut bytes) = (0_u64, 0);
+    for service in services {
+        nodes = nodes.saturating_add(service.replicas() as u64);
+        if nodes > MAX_NODES {
+            return Err(format!(
+                "service `{}` brings the cluster to more than {MAX_NODES} nodes; lower `replicas`",
+                service.name
+            ));
+        }
+        bytes += service.keys.to_string().len() * service.replicas();
+        if bytes > MAX_SERVICES_BYTES {
+            return Err(format!(
+                "the services are too large: more than {} MiB for all replicas",
+                MAX_SERVICES_BYTES >> 20
+            ));
+        }
+    }
+    Ok(())
 }
 
 /// Services as nodes.
@@ -82,8 +111,8 @@ impl<'c> Nodes<'c> {
         let start = first.keys["healthcheck"]["start_period"].as_str();
         lines.extend(start.map(|start| format!("start = {}", Toml::from(start))));
         let programs: Vec<Vec<String>> = self.asked.iter().map(|service| self.program(*service)).collect();
-        let is_shared =
-            |line: &String| *line == programs[0][0] || programs.iter().all(|program| program.contains(line));
+        let sets: Vec<BTreeSet<&String>> = programs.iter().map(BTreeSet::from_iter).collect();
+        let is_shared = |line: &String| *line == programs[0][0] || sets.iter().all(|lines| lines.contains(line));
         lines.extend(programs[0].iter().filter(|line| is_shared(line)).cloned());
         for (at, program) in programs.iter().enumerate().filter(|(_, program)| !program.iter().all(is_shared)) {
             lines.push(format!("\n[node.n{}]", at + 1));
@@ -123,10 +152,10 @@ impl<'c> Nodes<'c> {
             let name = piece.trim_end_matches(ends_name);
             let (before, after) = (&text[..from], &text[from + name.len()..]);
             let has_port = after.strip_prefix(':').is_some_and(|rest| rest.starts_with(|c: char| c.is_ascii_digit()));
-            let is_user = after.split(['/', ',', ' ']).next().is_some_and(|rest| rest.contains('@'));
+            let is_user = || after.chars().take(MAX_USER_INFO_CHARS).find(|c| "/, @".contains(*c)) == Some('@');
             let is_listed = wants_hosts && !before.ends_with('/') && !after.starts_with(['=', ':']);
-            let is_host = !is_user && (has_port || is_listed || before.ends_with("//") || before.ends_with('@'));
-            match self.node(name).filter(|_| is_host) {
+            let is_host = has_port || is_listed || before.ends_with("//") || before.ends_with('@');
+            match is_host.then(|| self.node(name)).flatten().filter(|_| !is_user()) {
                 Some(node) => addressed.extend(["{", &node, "}", &piece[name.len()..]]),
                 None => addressed.push_str(piece),
             }

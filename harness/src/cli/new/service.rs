@@ -1,6 +1,7 @@
 //! A service of a compose file: what of it a cluster's file can say.
 
 use std::collections::BTreeMap;
+use std::num::IntErrorKind;
 
 use serde_json::Value as Json;
 
@@ -41,9 +42,14 @@ impl<'c> Service<'c> {
         ["hostname", "container_name"].into_iter().filter_map(move |key| self.keys[key].as_str()).chain([self.name])
     }
 
+    /// Returns the number of replicas: 1 if the key is missing or holds a variable. A number that does not fit saturates.
     pub(super) fn replicas(self) -> usize {
         let number = self.keys["deploy"]["replicas"].as_str().or(self.keys["scale"].as_str());
-        number.and_then(|number| number.parse::<u16>().ok()).map_or(1, usize::from)
+        match number.map(str::parse::<usize>) {
+            Some(Ok(replicas)) => replicas,
+            Some(Err(error)) if *error.kind() == IntErrorKind::PosOverflow => usize::MAX,
+            _ => 1,
+        }
     }
 
     /// Whether both are nodes of one program; a worker beside a server of the same image has no port.

@@ -18,25 +18,53 @@ pub(super) fn read(text: &str) -> Result<Json, String> {
     Ok(documents.first().map(json).unwrap_or_default())
 }
 
+/// The size and nesting depth of a value after its aliases are expanded.
+#[derive(Clone, Copy, Default)]
+struct Extent {
+    bytes: usize,
+    depth: usize,
+}
+
+/// Measures the document from the parser's events, before the loader expands any alias.
 fn check_size(text: &str) -> Result<(), String> {
-    let (mut parser, mut open, mut anchors, mut size) = (Parser::new_from_str(text), Vec::new(), BTreeMap::new(), 0);
-    while size <= MOST_BYTES && open.len() <= DEEPEST {
-        match parser.next_token().map_err(|error| error.to_string())?.0 {
+    let (mut parser, mut anchors, mut total_bytes) = (Parser::new_from_str(text), BTreeMap::new(), 0);
+    // The collections that are not closed yet, each with its anchor and its extent so far.
+    let mut open: Vec<(usize, Extent)> = Vec::new();
+    loop {
+        let (anchor, extent) = match parser.next_token().map_err(|error| error.to_string())?.0 {
             Event::StreamEnd => return Ok(()),
-            Event::SequenceStart(anchor, _) | Event::MappingStart(anchor, _) => open.push((anchor, size)),
-            Event::SequenceEnd | Event::MappingEnd => {
-                anchors.extend(open.pop().map(|(anchor, from)| (anchor, size - from)));
+            Event::SequenceStart(anchor, _) | Event::MappingStart(anchor, _) => {
+                open.push((anchor, Extent { bytes: VALUE_BYTES, depth: 1 }));
+                total_bytes += VALUE_BYTES;
+                (0, Extent::default())
             }
+            Event::SequenceEnd | Event::MappingEnd => open.pop().unwrap_or_default(),
             Event::Scalar(text, _, anchor, _) => {
-                anchors.insert(anchor, text.len());
-                size += text.len();
+                total_bytes += VALUE_BYTES + text.len();
+                (anchor, Extent { bytes: VALUE_BYTES + text.len(), depth: 0 })
             }
-            Event::Alias(anchor) => size += anchors.get(&anchor).unwrap_or(&0),
-            _ => {}
+            Event::Alias(anchor) => {
+                let extent: Extent = anchors.get(&anchor).copied().unwrap_or_default();
+                total_bytes += extent.bytes;
+                (0, extent)
+            }
+            _ => continue,
+        };
+        // Anchor 0 means none. The loader keeps a copy of every anchored value.
+        if anchor != 0 {
+            anchors.insert(anchor, extent);
+            total_bytes += extent.bytes;
         }
-        size += VALUE_BYTES;
+        if total_bytes > MOST_BYTES {
+            return Err(format!("it is too large: more than {} MiB after its aliases are expanded", MOST_BYTES >> 20));
+        }
+        if open.len() + extent.depth > DEEPEST {
+            return Err(format!("it is too deep: more than {DEEPEST} levels after its aliases are expanded"));
+        }
+        if let Some((_, parent)) = open.last_mut() {
+            *parent = Extent { bytes: parent.bytes + extent.bytes, depth: parent.depth.max(extent.depth + 1) };
+        }
     }
-    Err("it is too large or too deep, with all that its aliases stand for".into())
 }
 
 fn json(yaml: &Yaml) -> Json {

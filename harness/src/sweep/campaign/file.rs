@@ -14,6 +14,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Deserializer};
 
+use crate::real_duration;
 use crate::untrusted::shown;
 
 /// What a run's process can be given, in MiB.
@@ -52,7 +53,7 @@ pub struct CampaignOptions {
     #[serde(deserialize_with = "seeds_of")]
     pub seeds: Option<Seeds>,
     /// End after so much real time, such as 30m; the last quarter is for shrinking, if something is found
-    #[arg(long, value_parser = humantime::parse_duration)]
+    #[arg(long, value_parser = real_duration::parse)]
     #[serde(deserialize_with = "duration_of")]
     pub budget: Option<Duration>,
     /// How many nodes [default: 5]
@@ -62,14 +63,14 @@ pub struct CampaignOptions {
     #[arg(long)]
     pub clients: Option<usize>,
     /// Length of the main phase of a run, in simulated time [default: 15s]
-    #[arg(long, value_parser = humantime::parse_duration)]
+    #[arg(long, value_parser = real_duration::parse)]
     #[serde(deserialize_with = "duration_of")]
     pub time_limit: Option<Duration>,
     /// Operations per second of simulated time, of all clients together [default: 70]
     #[arg(long)]
     pub rate: Option<u32>,
     /// Kill a run that has not ended after so much real time, and count it as hung [default: 60s, or 5m where real programs run]
-    #[arg(help_heading = "How it is run", long, value_parser = humantime::parse_duration)]
+    #[arg(help_heading = "How it is run", long, value_parser = real_duration::parse)]
     #[serde(deserialize_with = "duration_of")]
     pub run_timeout: Option<Duration>,
     /// Kill a run whose process takes more memory, in MiB [default: 2048]
@@ -158,7 +159,7 @@ fn seeds_of<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Seeds>,
 
 fn duration_of<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Duration>, D::Error> {
     let text = String::deserialize(deserializer)?;
-    humantime::parse_duration(&text).map(Some).map_err(serde::de::Error::custom)
+    real_duration::parse(&text).map(Some).map_err(serde::de::Error::custom)
 }
 
 fn memory_of<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u64>, D::Error> {
@@ -198,6 +199,7 @@ mod tests {
             ("sedes = \"1\"", "sedes"),
             ("seeds = \"9..5\"", "holds no seed"),
             ("budget = \"soon\"", "line 1"),
+            ("budget = \"500000000000years\"", "the limit is 366 days"),
             ("memory = 0", "0 is not in 64..=1048576"),
             ("canary-runs = 0", "0 is not in 1..=10000000"),
         ] {

@@ -68,7 +68,19 @@ fn what_can_t_be_converted_is_named() {
 fn what_is_no_compose_file_is_refused() {
     let doubled: Vec<String> = (0..20).map(|at| format!("a{0}: &a{0} [*a{at}, *a{at}]\n", at + 1)).collect();
     let large = format!("a0: &a0 x\n{}", doubled.concat());
-    for (text, why) in [("", "no `services`"), ("services: [", "line"), (&large, "too large")] {
+    let nested: Vec<String> = (0..70).map(|at| format!("a{0}: &a{0} [*a{at}]\n", at + 1)).collect();
+    let deep = format!("a0: &a0 x\n{}", nested.concat());
+    let replicas =
+        |count: &str| format!("services: {{ a: {{ deploy: {{ replicas: {count} }} }}, b: {{ scale: 64 }} }}");
+    for (text, why) in [
+        ("", "no `services`"),
+        ("services: [", "line"),
+        (&large, "too large"),
+        (&deep, "too deep"),
+        (&replicas("65"), "more than 128 nodes"),
+        (&replicas("60000"), "more than 128 nodes"),
+        (&replicas("400000000000000000000"), "more than 128 nodes"),
+    ] {
         let (project, said) = converted(64, text);
         assert!(said.contains(why) && !project.0.path().join("netsplit.toml").exists(), "{said}");
     }
