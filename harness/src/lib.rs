@@ -47,6 +47,8 @@ pub mod cluster;
 mod date;
 mod deployment;
 mod dialogue;
+#[cfg(test)]
+mod fuzz;
 pub mod judge;
 mod lessons;
 pub mod maelstrom;
@@ -54,6 +56,7 @@ mod notice;
 pub mod pipeline;
 pub mod plan;
 pub mod prelude;
+mod program_output;
 mod real_duration;
 pub mod recording;
 pub mod registry;

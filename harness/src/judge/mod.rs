@@ -265,6 +265,10 @@ fn ended_early(panicked: &Panicked) -> Verdict {
     if panicked.end == EarlyEnd::CutOff {
         return Verdict::Unknown(Cause::Undecided(format!("the run was cut off: {}", panicked.message)));
     }
+    if let EarlyEnd::Excess(excess) = &panicked.end {
+        let summary = format!("a limit was exceeded: {excess}");
+        return Verdict::Invalid(vec![Evidence { anomaly: "panic".into(), summary, ..Evidence::default() }]);
+    }
     Verdict::Invalid(vec![Evidence {
         anomaly: "panic".into(),
         summary: format!("node code panicked: {}", panicked.message),

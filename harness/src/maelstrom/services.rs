@@ -6,6 +6,7 @@ use std::rc::Rc;
 use netsplit_systems::dice::dice;
 use netsplit_systems::net::Net;
 use netsplit_systems::net::datagram::Exchange;
+use netsplit_systems::net::message_log::now;
 use netsplit_systems::node::NodeError;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
@@ -15,6 +16,8 @@ use turmoil::Sim;
 use super::Maelstrom;
 use super::address::PORT;
 use super::message::{Message, fields};
+use crate::program_output::{MAX_BYTES_PER_SECOND, RateLimit};
+use crate::recording::mistakes;
 
 /// Their names.
 pub(crate) const SERVICES: [&str; 4] = ["lin-kv", "seq-kv", "lww-kv", "lin-tso"];
@@ -37,16 +40,25 @@ async fn serve(name: &'static str, net: Net, options: Maelstrom, mut dice: ChaCh
     let post = net.datagrams(PORT).await?;
     let mut service = Service::new(name);
     let mut number = 0_u16;
+    let mut response_bytes = RateLimit::new(MAX_BYTES_PER_SECOND);
     loop {
         let (from, line) = post.receive().await?;
         let Ok(request) = Message::read(&line) else { continue };
+        // Short requests for a large value would otherwise fill the memory with responses.
+        if !response_bytes.admit(now(), 0) {
+            let text = format!("requested more than {} MiB from {name} in one second", MAX_BYTES_PER_SECOND >> 20);
+            mistakes::note(&from, "excess", text);
+            continue;
+        }
         let mut body = fields(service.answer(&mut dice, &request));
         body.insert("in_reply_to".into(), request.msg_id().map_or(Json::Null, Json::from));
         let answer = Message::new(name, &request.src, body);
         number = number.wrapping_add(1);
         let exchange = Exchange { number, is_answer: true };
         let wait = options.wait(&mut dice, false);
-        post.send((&from, PORT), exchange, &answer.line(), answer.says().as_bytes(), wait);
+        let response = answer.line();
+        response_bytes.admit(now(), response.len());
+        post.send((&from, PORT), exchange, &response, answer.says().as_bytes(), wait);
     }
 }
 

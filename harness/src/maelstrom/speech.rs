@@ -24,6 +24,7 @@ use super::message::{Message, fields, quoted};
 use super::options::Kind;
 use super::{Maelstrom, fitting};
 use crate::dialogue::{Dialogue, Input, Protocol};
+use crate::program_output::{LineBuffer, MAX_LINE_BYTES};
 use crate::recording::log::of_host;
 use crate::recording::mistakes;
 
@@ -81,8 +82,7 @@ struct Process {
 
 struct State {
     awaited: Awaited,
-    /// The beginning of a line.
-    begun: Vec<u8>,
+    buffer: LineBuffer,
     /// What each client asked last.
     asked: BTreeMap<String, Message>,
     /// How many messages it was given.
@@ -94,14 +94,8 @@ struct State {
 
 impl Dialogue for Speech {
     fn printed(&self, bytes: &[u8]) {
-        let lines = {
-            let begun = &mut self.0.state.borrow_mut().begun;
-            begun.extend(bytes);
-            let whole = begun.iter().rposition(|&byte| byte == b'\n').map_or(0, |end| end + 1);
-            let rest = begun.split_off(whole);
-            std::mem::replace(begun, rest)
-        };
-        for line in lines.split(|&byte| byte == b'\n').filter(|line| !line.trim_ascii().is_empty()) {
+        let lines = self.0.state.borrow_mut().buffer.push(bytes);
+        for line in lines.iter().filter(|line| !line.trim_ascii().is_empty()) {
             match Message::read(line) {
                 Ok(message) => self.says(&message, line),
                 Err(flaw) => mistakes::note(&self.0.name, flaw.kind, flaw.text),
@@ -121,7 +115,7 @@ impl Speech {
         let name = setting.nodes[number].clone();
         let state = State {
             awaited: Awaited::Init,
-            begun: Vec::new(),
+            buffer: LineBuffer::new(MAX_LINE_BYTES),
             asked: BTreeMap::new(),
             given: 0,
             sent: 0,
@@ -198,12 +192,13 @@ impl Speech {
         }
         // Whoever passes a request on may do so in the name of its client, who then gets the answer.
         if address::of(&message.src, &setting.nodes).is_none() {
-            let text = format!("sent a message as `{}`, which is nobody's name: its `src` is {name}", message.src);
+            let text =
+                format!("sent a message as {}, which is nobody's name: its `src` is {name}", quoted(&message.src));
             mistakes::note(name, "unknown-src", text);
         }
         self.look_at_error(message);
         let Some((host, port)) = address::of(&message.dest, &setting.nodes) else {
-            let text = format!("sent {} to `{}`, which is not there", quoted(&message.says()), message.dest);
+            let text = format!("sent {} to {}, which is not there", quoted(&message.says()), quoted(&message.dest));
             return mistakes::note(name, "unknown-dest", text);
         };
         if host == *name {

@@ -8,6 +8,7 @@ use netsplit_nemesis::{Step, Target};
 use turmoil::Sim;
 
 use super::hosts::Hosts;
+use super::oversized::OversizedResults;
 use super::processes::Programs;
 use super::shared_history::SharedHistory;
 use super::supervisor::Supervisor;
@@ -38,6 +39,7 @@ pub(super) fn drive(
 ) -> Result<Duration, String> {
     let mut dying: Vec<&String> = plan.dead.iter().collect();
     let mut agenda = Agenda::of(&plan.schedule, plan.length_ms);
+    let mut oversized = OversizedResults::default();
     loop {
         let now_ms = u64::try_from(sim.elapsed().as_millis()).unwrap_or(u64::MAX);
         log::between_steps(sim.elapsed());
@@ -59,6 +61,9 @@ pub(super) fn drive(
         panics::none_yet()?;
         if let Some(programs) = programs {
             log::between_steps(sim.elapsed());
+            if let Err((node, excess)) = history_writer.with_events(|events| oversized.count(events)) {
+                programs.exceeded(&node, excess);
+            }
             programs.go_on(sim.elapsed())?;
         }
         if ended {

@@ -23,6 +23,7 @@ mod clients;
 pub(crate) mod drive;
 mod hosts;
 mod leader;
+mod oversized;
 pub(crate) mod panics;
 pub(crate) mod shared_history;
 mod supervisor;

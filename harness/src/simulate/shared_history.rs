@@ -81,6 +81,11 @@ impl SharedHistory {
         });
     }
 
+    /// Calls `inspect` with the events so far.
+    pub(crate) fn with_events<T>(&self, inspect: impl FnOnce(&[Event]) -> T) -> T {
+        inspect(&self.0.lock().expect("no holder panics").events)
+    }
+
     /// Takes the history out.
     pub(crate) fn take(&self) -> History {
         std::mem::take(&mut self.0.lock().expect("no holder panics"))

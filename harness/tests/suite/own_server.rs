@@ -3,6 +3,7 @@
 mod client_programs;
 mod compose;
 mod faults;
+mod hostile_output;
 mod isolation;
 mod keys;
 mod protocols;

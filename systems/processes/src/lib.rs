@@ -24,6 +24,7 @@ mod error;
 mod event;
 mod kept;
 mod network;
+mod output_limits;
 mod program;
 mod real_time;
 

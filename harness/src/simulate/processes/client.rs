@@ -3,7 +3,7 @@
 //! One that has not answered by its deadline is killed, and the next operation starts it anew: a late answer must not be
 //! taken for the answer to the next, and a program may still wait on a connection that is dead.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -22,6 +22,7 @@ use crate::cluster::ProgramCluster;
 use crate::cluster::lines::{answer, answerer, question};
 use crate::plan::CLIENTS;
 use crate::plan::case::Case;
+use crate::program_output::{LineBuffer, MAX_LINE_BYTES};
 
 /// How long a lock is held where the file does not say.
 const HOLD: Duration = Duration::from_millis(100);
@@ -48,8 +49,9 @@ struct Talker {
 /// A program that runs.
 struct Running {
     printed: UnboundedReceiver<Vec<u8>>,
-    /// What it printed after its last answer.
-    begun: Vec<u8>,
+    buffer: LineBuffer,
+    /// The complete lines that it printed after its last response.
+    lines: VecDeque<Vec<u8>>,
     /// Its last operation, if that acquired a lock.
     acquired: Option<Op>,
     /// Does what its host has to do for it, and ends with it.
@@ -180,22 +182,24 @@ impl Talker {
         let orders = self.programs.0.borrow_mut().start(self.node);
         let host = self.programs.clone().serve(self.node, self.net.clone(), orders, None);
         let host = spawn_local(host.map(|ended| ended.map_err(|error| error.to_string())));
-        Running { printed, begun: Vec::new(), acquired: None, host }
+        Running { printed, buffer: LineBuffer::new(MAX_LINE_BYTES), lines: VecDeque::new(), acquired: None, host }
     }
 
     /// The line that answers `op`.
     async fn ask(&self, running: &mut Running, node: &Arc<str>, op: &Op) -> Result<String, String> {
         self.programs.write_question(self.node, node, self.port, op);
-        let Running { printed, begun, host, .. } = running;
+        // Output that nobody has read yet keeps counting, so that unsolicited lines cannot pile up.
+        if running.lines.is_empty() && running.printed.is_empty() {
+            self.programs.0.borrow_mut().nodes[self.node].stdout.bytes_since_request = 0;
+        }
+        let Running { printed, buffer, lines, host, .. } = running;
         loop {
-            if let Some(end) = begun.iter().position(|&byte| byte == b'\n') {
-                let rest = begun.split_off(end + 1);
-                let line = std::mem::replace(begun, rest);
+            if let Some(line) = lines.pop_front() {
                 return Ok(String::from_utf8_lossy(&line).trim_end().to_owned());
             }
             tokio::select! {
                 biased;
-                bytes = printed.recv() => begun.extend(bytes.unwrap_or_default()),
+                bytes = printed.recv() => lines.extend(buffer.push(&bytes.unwrap_or_default())),
                 ended = &mut *host => {
                     let reason = ended.map_err(|error| error.to_string()).and_then(|ended| ended.map(|()| String::new()));
                     return Err(reason.unwrap_or_else(|reason| reason));

@@ -16,6 +16,7 @@ use super::NoPrograms;
 use super::client::Answers;
 use super::connection::{Connection, Sent};
 use super::files::{self, Copies, RunFolder};
+use super::floods::{self, StdoutMeter};
 use super::host::Order;
 use super::links::SimulatedLinks;
 use super::log::LogFile;
@@ -27,6 +28,7 @@ use crate::deployment::{Installed, Size};
 use crate::dialogue::Protocol;
 use crate::plan::case::Case;
 use crate::plan::{CLIENTS, RedisKind, SYNC_TAKES};
+use crate::program_output::{MAX_BYTES_PER_SECOND, RateLimit};
 use crate::recording::Reading;
 use crate::recording::log::of_host;
 
@@ -57,6 +59,8 @@ pub(super) struct State {
     /// Why the run can't go on.
     error: Option<NoPrograms>,
     pub(super) pace: Pace,
+    /// Limits the output of all programs that netsplit has to buffer.
+    pub(super) buffered_bytes: RateLimit,
     _folder: RunFolder,
 }
 
@@ -82,6 +86,7 @@ pub(super) struct Node {
     /// Those that its program has listened on since it was started.
     pub(super) ports: BTreeSet<u16>,
     pub(super) log: LogFile,
+    pub(super) stdout: StdoutMeter,
     pub(super) machine: Settings,
 }
 
@@ -145,6 +150,7 @@ impl Programs {
             copies: case.plan.cluster.as_ref().map(Copies::of).unwrap_or_default(),
             error,
             pace: Pace::new(),
+            buffered_bytes: RateLimit::new(MAX_BYTES_PER_SECOND),
             _folder: folder,
         };
         Ok(Some(Programs(Rc::new(RefCell::new(state)))))
@@ -169,7 +175,7 @@ impl Programs {
         {
             // What the programs said last may tell why.
             state.nodes.iter_mut().for_each(|node| node.log.follow(&node.name));
-            state.error = Some(error.into());
+            state.error = Some(floods::blame(error));
         }
         state.error.as_ref().map_or(Ok(()), |error| Err(error.to_string()))
     }
@@ -225,6 +231,7 @@ impl Node {
             printed: None,
             ports: BTreeSet::new(),
             log: LogFile::new(engine.output(id)),
+            stdout: StdoutMeter::new(),
             machine,
         })
     }
@@ -255,6 +262,7 @@ impl State {
         }
         self.nodes[node].orders = Some(orders);
         self.nodes[node].starts += 1;
+        self.nodes[node].stdout = StdoutMeter::new();
         to_do
     }
 
@@ -303,6 +311,7 @@ impl State {
         self.carrier.settle(&self.engine);
         loop {
             for event in self.engine.run()? {
+                self.check_flood(&event)?;
                 self.route(event);
             }
             let next = self.engine.next_timer().into_iter().chain(self.carrier.next()).min();

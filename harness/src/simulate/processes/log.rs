@@ -2,15 +2,25 @@
 
 use std::collections::VecDeque;
 use std::fs::File;
-use std::io::Read;
+use std::io::{Read, Seek, SeekFrom};
 use std::path::PathBuf;
 
 use console::strip_ansi_codes;
 
+use crate::program_output::LineBuffer;
 use crate::recording::log::of_host;
 
 /// As much of a program's log goes into the run's at most.
 const MOST_BYTES: usize = 8 << 20;
+
+/// The maximum number of a program's lines in the run's log.
+const MAX_LINES: usize = 250_000;
+
+/// Longer lines are truncated.
+const MAX_LINE_BYTES: usize = 64 << 10;
+
+/// After a program's share of the log is used up, only this much of the end of a burst is read. It may explain why the program ended.
+const TAIL_BYTES: u64 = 1 << 20;
 
 /// So much is read of it at a time.
 const CHUNK_BYTES: usize = 8 << 10;
@@ -31,9 +41,10 @@ const LINE_CHARACTERS: usize = 400;
 pub(super) struct LogFile {
     path: PathBuf,
     file: Option<File>,
+    /// The bytes and lines that were offered to the run's log.
     read_bytes: usize,
-    /// The beginning of a line.
-    begun: Vec<u8>,
+    read_lines: usize,
+    buffer: LineBuffer,
     last: VecDeque<String>,
     /// The last line that gave a reason, the one after it and the latest, and how many lines ago that was. The reason may be a harmless
     /// complaint of the start, and the latest line the true one.
@@ -45,29 +56,52 @@ pub(super) struct LogFile {
 impl LogFile {
     /// The file at `path`, which need not be there yet.
     pub(super) fn new(path: PathBuf) -> LogFile {
-        let (file, begun, last, reason, end) = Default::default();
-        LogFile { path, file, read_bytes: 0, begun, last, reason, end }
+        let (file, last, reason, end) = Default::default();
+        LogFile { path, file, read_bytes: 0, read_lines: 0, buffer: LineBuffer::new(MAX_LINE_BYTES), last, reason, end }
     }
 
     /// Copies the lines that the program has finished since the last time.
     pub(super) fn follow(&mut self, node: &str) {
-        if self.file.is_none() {
-            self.file = File::open(&self.path).ok();
-        }
-        let Some(file) = &mut self.file else { return };
-        let known = self.begun.len();
+        let Some(mut file) = self.file.take().or_else(|| File::open(&self.path).ok()) else { return };
         // One system call where nothing was logged, which is the case between most steps. What can't be read now is read the next time.
-        let mut bytes = [0; CHUNK_BYTES];
+        let (mut bytes, mut burst_bytes, mut burst_lines) = ([0; CHUNK_BYTES], 0, 0);
         while let Ok(count @ 1..) = file.read(&mut bytes) {
-            self.begun.extend_from_slice(&bytes[..count]);
+            for line in self.buffer.push(&bytes[..count]) {
+                self.tell(node, &line);
+                burst_lines += 1;
+            }
+            burst_bytes += count;
+            // Blank lines and truncated lines do not use up the program's share, so the burst itself is limited too.
+            let is_flood = burst_bytes > 2 * MOST_BYTES || burst_lines > 2 * MAX_LINES;
+            if (is_flood || self.is_full()) && self.skip_to_tail(node, &mut file).is_ok() {
+                break;
+            }
         }
-        if self.begun.len() == known {
-            return;
+        self.file = Some(file);
+    }
+
+    /// Reads only the last [`TAIL_BYTES`] of the unread part of the file. It stops there even if the program is still writing.
+    fn skip_to_tail(&mut self, node: &str, file: &mut File) -> std::io::Result<()> {
+        let tail_start = file.metadata()?.len().saturating_sub(TAIL_BYTES);
+        if file.stream_position()? < tail_start {
+            file.seek(SeekFrom::Start(tail_start))?;
+            let partial = self.buffer.take_partial();
+            self.tell(node, &partial);
+            if !self.is_full() {
+                of_host(node, || tracing::warn!("part of a burst of log output is omitted"));
+            }
         }
-        let Some(end) = self.begun.iter().rposition(|&byte| byte == b'\n') else { return };
-        let rest = self.begun.split_off(end + 1);
-        let lines = std::mem::replace(&mut self.begun, rest);
-        lines.strip_suffix(b"\n").unwrap_or(&lines).split(|&byte| byte == b'\n').for_each(|line| self.tell(node, line));
+        let mut tail = Vec::new();
+        file.take(TAIL_BYTES).read_to_end(&mut tail)?;
+        for line in self.buffer.push(&tail) {
+            self.tell(node, &line);
+        }
+        Ok(())
+    }
+
+    /// Returns whether the program has used up its share of the run's log.
+    fn is_full(&self) -> bool {
+        self.read_bytes > MOST_BYTES || self.read_lines > MAX_LINES
     }
 
     fn tell(&mut self, node: &str, line: &[u8]) {
@@ -78,12 +112,17 @@ impl LogFile {
         if line.is_empty() {
             return;
         }
-        let before = self.read_bytes;
-        self.read_bytes += line.len();
-        if self.read_bytes <= MOST_BYTES {
-            of_host(node, || tracing::info!("{line}"));
-        } else if before <= MOST_BYTES {
-            of_host(node, || tracing::warn!("it logs more than {} MiB; the rest is left out", MOST_BYTES >> 20));
+        if !self.is_full() {
+            self.read_bytes += line.len();
+            self.read_lines += 1;
+            if self.is_full() {
+                let max_mib = MOST_BYTES >> 20;
+                of_host(node, || {
+                    tracing::warn!("it logs more than {max_mib} MiB or {MAX_LINES} lines; the rest is left out")
+                });
+            } else {
+                of_host(node, || tracing::info!("{line}"));
+            }
         }
         self.keep(line.chars().take(LINE_CHARACTERS).collect());
     }
@@ -107,7 +146,7 @@ impl LogFile {
     /// Why the program ended: its status, or minus the signal that ended it, and the last lines that it logged.
     pub(super) fn last_words(&mut self, node: &str, status: i32) -> String {
         self.follow(node);
-        let begun = std::mem::take(&mut self.begun);
+        let begun = self.buffer.take_partial();
         self.tell(node, &begun);
         let how = if status < 0 { format!("signal {}", -status) } else { format!("status {status}") };
         let said = self.last_lines();
@@ -176,6 +215,21 @@ mod tests {
             std::fs::write(&path, log).unwrap();
             let said = LogFile::new(path).last_words("n1", 2);
             assert_eq!(said, format!("its program ended with status 2: {why}"));
+        }
+    }
+
+    #[test]
+    fn a_flood_is_truncated_and_the_last_error_is_still_found() {
+        let long_line = format!("{}\n", "x".repeat(MAX_LINE_BYTES - 1));
+        for (flood, max_bytes) in
+            [(long_line.repeat(320), MOST_BYTES + (1 << 16)), ("x".repeat(20 << 20), 3 * MAX_LINE_BYTES)]
+        {
+            let folder = tempfile::tempdir().unwrap();
+            let (path, log) = (folder.path().join("log"), crate::recording::log::Log::default());
+            std::fs::write(&path, flood + "\nfatal: out of disk").unwrap();
+            let said = crate::recording::log::with(&log, || LogFile::new(path).last_words("n1", 2));
+            assert_eq!(said, "its program ended with status 2: fatal: out of disk");
+            assert!((MAX_LINE_BYTES..max_bytes).contains(&log.take().len()));
         }
     }
 }

@@ -15,6 +15,7 @@
 //! | `pace` | what programs are busy with where simulated time hardly moves |
 //! | `files` | the folder of a run, and what is in it before the programs start |
 //! | `log` | what programs log, in the run's log |
+//! | `floods` | limits on the output of programs |
 //! | `ready` | waits until clients can use the nodes |
 //! | `monotonic` | asks nodes for numbers that must never go down |
 
@@ -22,6 +23,7 @@ mod client;
 mod connection;
 mod engine;
 mod files;
+mod floods;
 mod host;
 mod links;
 mod log;

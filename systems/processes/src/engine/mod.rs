@@ -14,7 +14,7 @@
 //! | files, and what a loss of power leaves of them | `files`, `disk` |
 //! | the private file system of each node | `vfs`, `paths` |
 //! | files of the system, such as those in `/proc` | `system_files`, `process_files`, `network_files` |
-//! | standard input and output | `talk`, `output` |
+//! | standard input and output | `talk`, `output`, `floods` |
 //! | signals, and who takes them | `signals`, `delivery`, `siginfo`, `signalfd` |
 //! | programs that lock themselves up | `seccomp`, `filters` |
 //! | scripts | `scripts` |
@@ -42,6 +42,7 @@ mod event_files;
 mod faults;
 mod files;
 mod filters;
+mod floods;
 mod futex;
 mod identity;
 mod instructions;
@@ -106,6 +107,7 @@ use crate::engine::clock::{Clock, WALL_START};
 use crate::engine::connections::Sockets;
 use crate::engine::files::libraries::Copies;
 use crate::engine::files::open::MadeUp;
+use crate::engine::floods::OutputCounters;
 use crate::engine::node::Node;
 use crate::engine::placement::Placement;
 use crate::engine::routes::Handler;
@@ -174,6 +176,7 @@ pub struct Engine {
     /// Each call of a program stops, which tests compare with.
     pub(crate) always_looks: bool,
     pub(crate) events: Vec<Event>,
+    pub(crate) output_counters: OutputCounters,
     /// Of all events that were ever reported, with their times.
     pub(crate) digest: DefaultHasher,
     pub(crate) watchdog: Watchdog,
@@ -231,6 +234,7 @@ impl Engine {
             clock_functions: None,
             always_looks: false,
             events: Vec::new(),
+            output_counters: OutputCounters::default(),
             digest: DefaultHasher::new(),
             watchdog: Watchdog::new(bounds),
             _placement: Placement::new(),

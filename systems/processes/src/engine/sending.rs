@@ -65,6 +65,7 @@ impl Engine {
     /// Takes what programs have sent.
     pub(crate) fn collect(&mut self) -> Result<(), Error> {
         self.collect_printed();
+        self.check_unread_input()?;
         self.arrive_within(self.now)?;
         self.collect_sent()
     }

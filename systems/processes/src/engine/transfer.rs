@@ -123,6 +123,7 @@ impl Engine {
         let [_, address, count, ..] = call.args;
         let parts =
             if call.number == S::write { vec![(address, count)] } else { parts(call.memory(), address, count)? };
+        self.count_burst(call, parts.iter().fold(0, |sum, part| part.1.saturating_add(sum)))?;
         let mut bytes = Vec::new();
         for (start, length) in parts {
             bytes.extend(call.memory().bytes(start, length as usize)?);

@@ -1,16 +1,21 @@
 //! A program that runs in real time, with all that it starts.
 
-use std::fs::OpenOptions;
+use std::fs::{File, OpenOptions};
 use std::io::{self, Read, Write};
 use std::os::unix::process::{CommandExt, ExitStatusExt};
 use std::path::Path;
 use std::process::{self, ChildStdin, Command, Stdio};
-use std::sync::mpsc::{Receiver, Sender, channel};
+use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 
 use nix::sys::signal::{Signal, killpg};
 use nix::unistd::Pid;
 
+use super::streams::{Input, LogWatcher};
+use crate::output_limits::{input_excess, log_excess};
 use crate::{Engine, Program};
+
+/// The maximum number of chunks of standard output that wait in memory. After that the pipe fills up and the program waits.
+const MAX_QUEUED_CHUNKS: usize = 64;
 
 /// Ends the group of processes of a program when this process has ended without doing so: its standard input is closed then. A line says
 /// that there is nothing left to end.
@@ -22,6 +27,8 @@ pub(super) struct Child {
     process: process::Child,
     guard: process::Child,
     printed: Option<Receiver<Vec<u8>>>,
+    input: Option<Input>,
+    log_watcher: Option<LogWatcher>,
 }
 
 impl Child {
@@ -35,11 +42,11 @@ impl Child {
         if program.talks {
             command.stdin(Stdio::piped()).stdout(Stdio::piped());
         } else {
-            command.stdin(Stdio::null()).stdout(log);
+            command.stdin(Stdio::null()).stdout(log.try_clone()?);
         }
         let mut process = Engine::between_runs(|| command.spawn())?;
         let printed = process.stdout.take().map(|mut output| {
-            let (sends, printed) = channel();
+            let (sends, printed) = sync_channel(MAX_QUEUED_CHUNKS);
             std::thread::spawn(move || pass_on(&mut output, &sends));
             printed
         });
@@ -47,13 +54,28 @@ impl Child {
         guard.args(["-c", GUARD, &process.id().to_string()]).process_group(0).stdin(Stdio::piped());
         guard.stdout(Stdio::null()).stderr(Stdio::null());
         match Engine::between_runs(|| guard.spawn()) {
-            Ok(guard) => Ok(Child { process, guard, printed }),
+            Ok(guard) => Child { process, guard, printed, input: None, log_watcher: None }.with_streams(log),
             Err(error) => {
                 process.kill()?;
                 process.wait()?;
                 Err(error)
             }
         }
+    }
+
+    fn with_streams(mut self, log: File) -> io::Result<Child> {
+        let leader = self.process.id();
+        self.input = self.process.stdin.take().map(Input::new).transpose()?;
+        self.log_watcher = Some(LogWatcher::new(log, move || {
+            let _ = killpg(Pid::from_raw(leader.cast_signed()), Signal::SIGKILL);
+        })?);
+        Ok(self)
+    }
+
+    /// Describes the limit that the program has exceeded, if any.
+    pub(super) fn excess(&self) -> Option<String> {
+        let log = self.log_watcher.as_ref().is_some_and(LogWatcher::exceeds_limit).then(log_excess);
+        log.or_else(|| self.input.as_ref().is_some_and(Input::exceeds_limit).then(input_excess))
     }
 
     /// The number of its first process, which is also that of their group.
@@ -63,13 +85,12 @@ impl Child {
 
     /// What it wrote to its standard output since the last time.
     pub(super) fn printed(&self) -> impl Iterator<Item = Vec<u8>> {
-        self.printed.iter().flat_map(Receiver::try_iter)
+        self.printed.iter().flat_map(Receiver::try_iter).take(MAX_QUEUED_CHUNKS + 1)
     }
 
     pub(super) fn write_input(&mut self, bytes: &[u8]) {
-        if let Some(input) = &mut self.process.stdin {
-            // It fails when the program has just ended, which is reported by itself.
-            let _ = input.write_all(bytes).and_then(|()| input.flush());
+        if let Some(input) = &self.input {
+            input.write(bytes);
         }
     }
 
@@ -89,6 +110,8 @@ impl Child {
 
 impl Drop for Child {
     fn drop(&mut self) {
+        // The watcher must not signal the group after its ID has been released.
+        self.log_watcher = None;
         self.signal(Signal::SIGKILL);
         let _ = self.process.wait();
         let written = self.guard.stdin.take().map(|mut line: ChildStdin| line.write_all(b"\n"));
@@ -101,7 +124,7 @@ impl Drop for Child {
 }
 
 /// Reads until the program has closed its output, or nobody wants more.
-fn pass_on(output: &mut impl Read, sends: &Sender<Vec<u8>>) {
+fn pass_on(output: &mut impl Read, sends: &SyncSender<Vec<u8>>) {
     let mut bytes = vec![0; 64 << 10];
     while let Ok(count @ 1..) = output.read(&mut bytes) {
         if sends.send(bytes[..count].to_vec()).is_err() {

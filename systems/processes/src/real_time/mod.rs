@@ -5,6 +5,7 @@
 //! |---|---|
 //! | `addresses` | the loopback addresses by which the programs know one another |
 //! | `owner` | which program opened a connection |
+//! | `streams` | limits on a program's input and log |
 //! | `wires` | the connections |
 //! | `child` | a program that runs |
 //!
@@ -13,6 +14,7 @@
 mod addresses;
 mod child;
 mod owner;
+mod streams;
 mod wires;
 
 use std::collections::BTreeSet;
@@ -126,7 +128,7 @@ impl RealTime {
                 // Whoever it was has gone, or is not of this cluster.
                 let Some(node) = owner.map(NodeId) else { continue };
                 let from = SocketAddrV4::new(self.nodes[node.0].machine.address, from.port());
-                let end = self.wires.add(node, stream).map_err(Error::system("a socket can't be polled"))?;
+                let end = self.wires.add(node, stream, from).map_err(Error::system("a socket can't be polled"))?;
                 events.push(Event::Dials { end, node, from, to: *to });
             }
         }
@@ -135,7 +137,12 @@ impl RealTime {
             let Some(child) = &mut node.child else { continue };
             let id = NodeId(at);
             events.extend(child.printed().map(|bytes| Event::Printed { node: id, bytes }));
-            if let Some(status) = child.status().map_err(Error::system("a program can't be asked how it ended"))? {
+            let status = child.status().map_err(Error::system("a program can't be asked how it ended"))?;
+            // Checked after the status, so that a program that was killed for its log does not look like a crash.
+            if let Some(excess) = child.excess() {
+                return Err(Error::Excess { node: node.machine.name.clone(), program: "the program".into(), excess });
+            }
+            if let Some(status) = status {
                 node.child = None;
                 events.push(Event::Exited { node: id, status });
             }
@@ -185,10 +192,10 @@ impl RealTime {
     pub fn dial(&mut self, node: NodeId, port: u16, from: SocketAddrV4) -> Result<End, Refusal> {
         // A program sees a peer come from where it would look for it.
         let peer = self.nodes.iter().position(|node| node.machine.address == *from.ip());
-        let from = peer.map_or(Ipv4Addr::LOCALHOST, |peer| self.addresses.found(NodeId(peer)));
+        let source = peer.map_or(Ipv4Addr::LOCALHOST, |peer| self.addresses.found(NodeId(peer)));
         let to = SocketAddrV4::new(self.addresses.own(node), port);
-        let stream = wires::connect(from, to).map_err(|_| Refusal::Refused)?;
-        let end = self.wires.add(node, stream).map_err(|_| Refusal::Refused)?;
+        let stream = wires::connect(source, to).map_err(|_| Refusal::Refused)?;
+        let end = self.wires.add(node, stream, from).map_err(|_| Refusal::Refused)?;
         self.wires.open(end);
         Ok(end)
     }

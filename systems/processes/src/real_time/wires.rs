@@ -29,6 +29,8 @@ pub(super) struct Wires {
 struct Wire {
     node: NodeId,
     stream: TcpStream,
+    /// The address that opened the connection. The two wires of a connection between programs share it.
+    initiator: SocketAddrV4,
     /// Whether both ends stand: before that nothing is read.
     is_open: bool,
     /// What the program has yet to take.
@@ -51,13 +53,14 @@ pub(super) fn connect(from: Ipv4Addr, to: SocketAddrV4) -> io::Result<TcpStream>
 
 impl Wires {
     /// Adds a connection of a program on this node.
-    pub(super) fn add(&mut self, node: NodeId, stream: TcpStream) -> io::Result<End> {
+    pub(super) fn add(&mut self, node: NodeId, stream: TcpStream, initiator: SocketAddrV4) -> io::Result<End> {
         stream.set_nonblocking(true)?;
         stream.set_nodelay(true)?;
         self.added += 1;
         let end = End(self.added);
         let going = VecDeque::new();
-        let wire = Wire { node, stream, is_open: false, going, ends: false, has_finished: false, coming_bytes: 0 };
+        let wire =
+            Wire { node, stream, initiator, is_open: false, going, ends: false, has_finished: false, coming_bytes: 0 };
         self.wires.insert(end, wire);
         Ok(end)
     }
@@ -104,8 +107,12 @@ impl Wires {
 
     /// Moves bytes, and says what the programs sent.
     pub(super) fn poll(&mut self, events: &mut Vec<Event>) {
+        // Nothing is read from a program while its peer is a full window behind, so that the sender waits as it does with TCP.
+        let backlogged = self.wires.iter().filter(|(_, wire)| wire.going.len() >= WINDOW_BYTES);
+        let backlogged: Vec<(End, SocketAddrV4)> = backlogged.map(|(&end, wire)| (end, wire.initiator)).collect();
         self.wires.retain(|&end, wire| {
-            if wire.send().and_then(|()| wire.receive(end, events)).is_err() {
+            let must_wait = backlogged.iter().any(|&(peer, initiator)| peer != end && initiator == wire.initiator);
+            if wire.send().and_then(|()| if must_wait { Ok(()) } else { wire.receive(end, events) }).is_err() {
                 events.push(Event::Reset { end });
                 return false;
             }
@@ -150,5 +157,34 @@ impl Wire {
             }
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::net::TcpListener;
+
+    use super::*;
+
+    #[test]
+    fn nothing_is_read_from_a_sender_whose_peer_does_not_read() {
+        let (mut wires, listener) = (Wires::default(), TcpListener::bind("127.0.0.1:0").unwrap());
+        let [(_, mut sender), (receiver, _idle)] = [0, 1].map(|node| {
+            let program = TcpStream::connect(listener.local_addr().unwrap()).unwrap();
+            let end = wires.add(NodeId(node), listener.accept().unwrap().0, "10.0.0.1:5".parse().unwrap()).unwrap();
+            wires.open(end);
+            (end, program)
+        });
+        // This is more than the kernel's socket buffers hold.
+        wires.deliver(receiver, &vec![0; 64 * WINDOW_BYTES]);
+        sender.write_all(b"more").unwrap();
+        let mut events = Vec::new();
+        (0..100).for_each(|_| wires.poll(&mut events));
+        assert_eq!(events, []);
+        wires.reset(receiver);
+        while events.is_empty() {
+            wires.poll(&mut events);
+        }
+        assert!(matches!(&events[0], Event::Sent { bytes, .. } if bytes == b"more"));
     }
 }

@@ -68,6 +68,7 @@ impl Engine {
     ) -> Result<Option<Noted>, Fault> {
         self.count_written(call, count)?;
         if self.node(call).log_inode == inode {
+            self.count_logged(call, count)?;
             return Ok(None);
         }
         let copy = self.copy_of_file(call, number)?;

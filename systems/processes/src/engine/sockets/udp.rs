@@ -118,6 +118,7 @@ impl Engine {
                 self.datagram_refused_at(call.node, from, to);
             }
         } else if let (SocketAddr::V4(from), SocketAddr::V4(to)) = (from, to) {
+            self.count_burst(call, count as u64)?;
             self.send_out(call, inode, from, to, bytes)?;
         }
         Ok(count)

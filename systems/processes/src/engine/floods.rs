@@ -1,0 +1,56 @@
+//! Ends a run before a program's output fills the host's memory or disk.
+//!
+//! TCP has flow control, so a fast sender waits. Logs, standard output and datagrams have none, so they are counted here.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use crate::engine::Engine;
+use crate::engine::calls::Call;
+use crate::error::Error;
+use crate::output_limits::{MAX_LOG_BYTES, MAX_UNREAD_INPUT_BYTES, input_excess, log_excess};
+use crate::program::NodeId;
+
+/// The maximum number of bytes of standard output and datagrams that all programs produce at one instant of virtual time.
+/// These bytes stay in memory until [`Engine::run`] returns.
+const MAX_BURST_BYTES: u64 = 64 << 20;
+
+/// Counts the output that has no flow control.
+#[derive(Debug, Default)]
+pub(crate) struct OutputCounters {
+    log_bytes: BTreeMap<NodeId, u64>,
+    /// The virtual time that `burst_bytes` refers to.
+    burst_time: Duration,
+    burst_bytes: u64,
+}
+
+impl Engine {
+    /// Counts bytes that a program is about to write to its node's log.
+    pub(crate) fn count_logged(&mut self, call: &Call, bytes: u64) -> Result<(), Error> {
+        let logged = self.output_counters.log_bytes.entry(call.node).or_default();
+        *logged = logged.saturating_add(bytes);
+        if *logged > MAX_LOG_BYTES { Err(self.excess(call.process, log_excess())) } else { Ok(()) }
+    }
+
+    /// Counts bytes that are about to be copied into an [`Event`](crate::Event).
+    pub(crate) fn count_burst(&mut self, call: &Call, bytes: u64) -> Result<(), Error> {
+        let counters = &mut self.output_counters;
+        if counters.burst_time != self.now {
+            (counters.burst_time, counters.burst_bytes) = (self.now, 0);
+        }
+        counters.burst_bytes = counters.burst_bytes.saturating_add(bytes);
+        if counters.burst_bytes <= MAX_BURST_BYTES {
+            return Ok(());
+        }
+        let excess = format!("printed or sent more than {} MiB without a pause", MAX_BURST_BYTES >> 20);
+        Err(self.excess(call.process, excess))
+    }
+
+    /// Returns an error if too much input is waiting for a program.
+    pub(crate) fn check_unread_input(&self) -> Result<(), Error> {
+        let overfull = self.nodes.iter().find_map(|node| {
+            node.main.filter(|_| node.talk.as_ref().is_some_and(|talk| talk.unread.len() > MAX_UNREAD_INPUT_BYTES))
+        });
+        overfull.map_or(Ok(()), |process| Err(self.excess(process, input_excess())))
+    }
+}
