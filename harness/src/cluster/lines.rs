@@ -138,7 +138,11 @@ fn observed(workload: &str, op: &Op, value: Json) -> Result<Value, CallError> {
 
 #[cfg(test)]
 mod tests {
+    use proptest::prelude::*;
+    use proptest::sample::select;
+
     use super::*;
+    use crate::fuzz;
 
     #[track_caller]
     fn check(workload: &str, op: &Op, asked: &str, answered: &str, shown: &str) {
@@ -170,5 +174,38 @@ mod tests {
         assert!(matches!(answer("registers", &op, r#"{"type":"fail"}"#), Ok(Err(CallError::Refused(_)))));
         let error = answer("registers", &op, "connected").expect_err("a word for people is no answer");
         assert!(error.starts_with("the client answered `connected`, which is no answer such as"), "{error}");
+    }
+
+    fn response_line() -> impl Strategy<Value = Vec<u8>> {
+        let value = fuzz::json(&["r", "append", "a", "7", "1, 2", "type", ""]);
+        let response = (select(&["ok", "fail", "info"][..]), select(&["value", "error", "node"][..]), value);
+        fuzz::mutated(
+            response.prop_map(|(kind, field, value)| json!({ "type": kind, field: value }).to_string().into_bytes()),
+        )
+    }
+
+    proptest! {
+        #![proptest_config(ProptestConfig { cases: 1000, ..fuzz::config() })]
+
+        #[test]
+        fn only_an_explicit_ok_or_fail_decides_an_operation(line in response_line()) {
+            let line = String::from_utf8_lossy(&line);
+            let json: Json = serde_json::from_str(&line).unwrap_or_default();
+            prop_assert!(answerer(&line).is_none_or(|node| json["node"] == node));
+            let (read, txn) = (Op::on("k", "read", &[]), Op::new("txn", [json!(["r", "a", null])]));
+            for (workload, op) in [("registers", &read), ("set", &read), ("counter", &read), ("transactions", &txn)] {
+                match answer(workload, op, &line) {
+                    Ok(Ok(_)) => prop_assert_eq!(&json["type"], "ok"),
+                    Ok(Err(CallError::Refused(_) | CallError::NotSent(_))) => prop_assert_eq!(&json["type"], "fail"),
+                    _ => {}
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn deep_nesting_is_refused_with_a_short_message() {
+        let line = format!(r#"{{"type":"ok","value":{}{}}}"#, "[".repeat(100_000), "]".repeat(100_000));
+        assert!(answer("set", &Op::on("k", "read", &[]), &line).is_err_and(|error| error.len() < 1000));
     }
 }

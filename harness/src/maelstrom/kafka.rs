@@ -85,7 +85,8 @@ impl Consumer {
     /// Follows these logs from where it was in them, or else from where somebody has committed to be.
     async fn assign(&mut self, asker: &mut Asker, node: &Arc<str>, op: &Op) -> Result<Value, CallError> {
         let answer = answered(asker.ask(node, "list_committed_offsets", json!({ "keys": op.args })).await?)?;
-        let committed = |key: &str| answer["offsets"].get(key).and_then(Json::as_i64).map(|offset| offset + 1);
+        let committed =
+            |key: &str| answer["offsets"].get(key).and_then(Json::as_i64).map(|offset| offset.saturating_add(1));
         let from = |key: &str| self.next.get(key).copied().or_else(|| committed(key)).unwrap_or_default();
         self.next = op.args.iter().filter_map(Json::as_str).map(|key| (key.to_owned(), from(key))).collect();
         Ok(Value::list(op.args.iter().filter_map(Json::as_str).map(Value::from)))
@@ -97,7 +98,7 @@ impl Consumer {
         for (key, pairs) in &polled {
             let last = pairs.as_array().and_then(|pairs| pairs.iter().filter_map(|pair| pair[0].as_i64()).max());
             if let (Some(last), Some(next)) = (last, self.next.get_mut(key)) {
-                *next = (*next).max(last + 1);
+                *next = (*next).max(last.saturating_add(1));
             }
         }
         Ok(polled)

@@ -26,6 +26,8 @@ mod checkers;
 mod client;
 pub(crate) mod command_line;
 mod fitting;
+#[cfg(test)]
+mod fuzz_tests;
 pub(crate) mod hearsay;
 mod kafka;
 mod message;

@@ -9,6 +9,9 @@ const WITH_PAYLOAD: [&str; 6] = ["PUB", "HPUB", "MSG", "HMSG", "RMSG", "LMSG"];
 /// A shorter run of letters in a binary payload is chance.
 const SHORTEST_TEXT: usize = 4;
 
+/// A connection with a longer line is not decoded further.
+const MAX_LINE_BYTES: usize = 64 << 10;
+
 pub(super) fn recognize(side: Side, bytes: &[u8]) -> Option<Box<dyn Reader>> {
     (side == Side::Server && bytes.starts_with(b"INFO {")).then(|| Box::new(Nats) as _)
 }
@@ -21,7 +24,7 @@ impl Reader for Nats {
         if !bytes.first()?.is_ascii_graphic() {
             return Some(1);
         }
-        let line = first_line(bytes)?;
+        let Some(line) = first_line(bytes) else { return (bytes.len() >= MAX_LINE_BYTES).then_some(1) };
         let payload_bytes = announced(&lossy(line)).map_or(0, |(_, length)| length as usize + 2);
         Some(line.len() + 2 + payload_bytes)
     }
@@ -40,7 +43,7 @@ impl Reader for Nats {
 }
 
 fn first_line(bytes: &[u8]) -> Option<&[u8]> {
-    bytes.windows(2).position(|pair| pair == b"\r\n").map(|end| &bytes[..end])
+    memchr::memmem::find(&bytes[..bytes.len().min(MAX_LINE_BYTES)], b"\r\n").map(|end| &bytes[..end])
 }
 
 /// A line without the length of its payload, and that length.

@@ -2,10 +2,13 @@
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use netsplit_systems::net::message_log::{Message, MessageEvent};
+use netsplit_systems::net::message_text;
 use proptest::prelude::*;
+use proptest::sample::{Index, select};
 
 use super::Connections;
 use super::Side::{self, Client, Server};
+use crate::fuzz;
 
 fn packet(side: Side, size_bytes: usize) -> Message {
     let (dialled, size_bytes) = (side == Client, size_bytes.try_into().expect("it is short"));
@@ -152,7 +155,55 @@ fn nats_shows_payloads_and_no_password() {
     all.check(Server, b"RMSG $G log 6\r\n\0name\x01\r\n", "RMSG $G log (6 bytes) name");
 }
 
+#[test]
+fn an_endless_nats_line_is_not_buffered() {
+    let mut all = nats();
+    for _ in 0..100 {
+        all.check(Client, &[b'x'; 1000], "");
+    }
+    assert!(all.0.is_empty());
+}
+
+#[test]
+fn an_overlong_erlang_atom_is_not_cached() {
+    let mut all = erlang();
+    all.check(Client, &framed(&[b"\x83D\x01\x18\0\xff\xff", &vec![b'a'; 0xffff], b"R\0R\0"]), "");
+    assert!(all.0.is_empty());
+}
+
+/// Generates a damaged message of one of the protocols.
+fn damaged_message() -> impl Strategy<Value = Vec<u8>> {
+    let literals: [&[u8]; 7] = [
+        b"Q\0\0\0\x0dSELECT 7\0B\0\0\0\x12\0s\0\0\0\0\x01\0\0\0\x017\0\0",
+        b"D\0\0\0\x0f\0\x02\0\0\0\x017\xff\xff\xff\xffE\0\0\0\x10C40001\0Mno\0\0",
+        b"W\0\0\0\x04d\0\0\0\x0dk\0\0\0\0\0\0\0\x01",
+        b"PUB set 4\r\n1\r\n2\r\nRMSG $G log 6\r\n\0name\x01\r\n",
+        b"*2\r\n$3\r\nGET\r\n*1\r\n:1\r\n",
+        b"HTTP/1.1 200 OK\r\nLocation: http://a/b\r\n\r\n{\"a\":[1]}",
+        b"\0\0\0\x10{\"Ask\":[1,\"\xc3\xa9\"]}",
+    ];
+    let erlang = framed(&[NEW, SEND, b"h\x03t\0\0\0\x01w\x01aa\x01l\0\0\0\x01n\x01\0\x07jm\0\0\0\x01x"]);
+    fuzz::mutated(select(literals.map(<[u8]>::to_vec).into_iter().chain([erlang]).collect::<Vec<_>>()))
+}
+
 proptest! {
+    #![proptest_config(fuzz::config())]
+
+    #[test]
+    fn damaged_messages_give_the_same_text_however_they_are_split(bytes in damaged_message(), split in any::<Index>()) {
+        let (first, second) = bytes.split_at(split.index(bytes.len()));
+        for side in [Client, Server] {
+            for connect in [erlang, postgres, nats] {
+                let (mut whole, mut pieces) = (connect(), connect());
+                let expected = whole.read(&packet(side, bytes.len()), &bytes);
+                let texts = [first, second].map(|piece| pieces.read(&packet(side, piece.len()), piece)).concat();
+                // A protocol error discards the texts of its own packet, but not those of earlier packets.
+                prop_assert!(whole.0.is_empty() && pieces.0.is_empty() || texts == expected, "{texts:?} {expected:?}");
+            }
+        }
+        prop_assert!(message_text::text(&bytes).is_none_or(|text| text.len() <= 10 * bytes.len()));
+    }
+
     #[test]
     fn any_bytes_are_read_without_a_panic(bytes in prop::collection::vec(prop_oneof![0..4_u8, 68..122_u8, any::<u8>()], 0..60)) {
         for side in [Client, Server] {

@@ -18,6 +18,9 @@ const FIRST_FRAGMENT: u8 = 69;
 const LATER_FRAGMENT: u8 = 70;
 const PASS_THROUGH: u8 = 112;
 
+/// An atom has at most 255 characters. A cached atom is copied for every reference, so a longer one would multiply the input.
+const MAX_ATOM_BYTES: usize = 4 * 255;
+
 pub(super) fn recognize(side: Side, bytes: &[u8]) -> Option<Box<dyn Reader>> {
     let mut packet = Cursor(bytes);
     let name = own_name(packet.counted(2)?)?;
@@ -97,7 +100,8 @@ impl Direction {
         let atom = |at| {
             let (is_new, slot) = (flags(at) & 0b1000 != 0, (flags(at) & 0b111, header.byte()?));
             if is_new {
-                self.cache.insert(slot, lossy(header.counted(width_bytes)?));
+                self.cache
+                    .insert(slot, lossy(header.counted(width_bytes).filter(|name| name.len() <= MAX_ATOM_BYTES)?));
             }
             self.cache.get(&slot).cloned()
         };
