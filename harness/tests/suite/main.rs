@@ -45,6 +45,7 @@ mod redis;
 mod riak;
 mod schedule;
 mod schema;
+mod scripts;
 mod serve;
 mod shell;
 

@@ -28,12 +28,23 @@ servers: list[subprocess.Popen[bytes]] = []
 logging.disable()
 
 
-def shell(command: str) -> None:
-    subprocess.run(command, shell=True, check=True)
+def run(*command: str) -> None:
+    subprocess.run(command, check=True)
+
+
+def is_mounted() -> bool:
+    return subprocess.run(["mountpoint", "-q", "disk"], check=False).returncode == 0
+
+
+def require_mounted() -> None:
+    """`xfs_io -c shutdown` stops whichever file system contains its argument, which would be the host's without the mount."""
+    if not is_mounted():
+        sys.exit(f"emptied.py: the image is not mounted at {os.path.abspath('disk')}")
 
 
 def start() -> None:
-    shell("mount -o loop image disk")
+    run("mount", "-o", "loop", "image", "disk")
+    require_mounted()
     for node in "123":
         Path(f"{node}.conf").write_text(CONFIGURATION.format(node))
         servers.append(subprocess.Popen(["nats-server", "-c", f"{node}.conf", "-l", f"{node}.log"]))
@@ -44,7 +55,8 @@ def stop() -> None:
     while servers:
         servers[-1].kill()
         servers.pop().wait()
-    shell("umount disk")
+    if is_mounted():
+        run("umount", "disk")
 
 
 async def fill_and_empty(address: str) -> None:
@@ -71,24 +83,37 @@ async def publish() -> str:
     return "the stream took no message in two minutes"
 
 
-if sys.argv[1] == "fill":
+if sys.argv[1:2] == ["fill"]:
     time.sleep(15)
     asyncio.run(fill_and_empty(sys.argv[2]))
     signal.pause()
 
-with tempfile.TemporaryDirectory() as work:
-    os.chdir(work)
-    shell(f"mkdir disk && truncate -s 1G image && mkfs.{sys.argv[1]} -q image")
-    try:
-        start()
-        asyncio.run(fill_and_empty("127.0.0.1:4301"))
-        time.sleep(6)
-        if sys.argv[2:] == ["sync"]:
-            shell("sync -f disk")
-        shell("xfs_io -x -c shutdown disk")
-        stop()
-        start()
-        print(asyncio.run(publish()))
-        shell("grep -c 'catchup aborted, no leader' ?.log || true")
-    finally:
-        stop()
+if sys.argv[1:2] not in (["ext4"], ["xfs"]) or sys.argv[2:] not in ([], ["sync"]):
+    sys.exit("usage: emptied.py ext4|xfs [sync]")
+for number in (signal.SIGHUP, signal.SIGTERM):
+    signal.signal(number, lambda *_: sys.exit(130))
+
+work = os.path.abspath(tempfile.mkdtemp())
+os.chdir(work)
+try:
+    os.mkdir("disk")
+    run("truncate", "-s", "1G", "image")
+    run(f"mkfs.{sys.argv[1]}", "-q", "image")
+    start()
+    if any(server.poll() is not None for server in servers):
+        sys.exit("emptied.py: nats-server did not start; it needs ports 4301 to 4303 and 6301 to 6303")
+    asyncio.run(fill_and_empty("127.0.0.1:4301"))
+    time.sleep(6)
+    if sys.argv[2:] == ["sync"]:
+        run("sync", "-f", "disk")
+    require_mounted()
+    run("xfs_io", "-x", "-c", "shutdown", "disk")
+    stop()
+    start()
+    print(asyncio.run(publish()))
+    subprocess.run(["grep", "-c", "catchup aborted, no leader", "1.log", "2.log", "3.log"], check=False)
+finally:
+    # If unmounting fails, the directory stays.
+    stop()
+    os.chdir("/")
+    run("rm", "-rf", "--one-file-system", work)

@@ -28,6 +28,9 @@ async def leader(asked: str) -> str:
 
 async def update(servers: dict[str, subprocess.Popen[bytes]]) -> None:
     await asyncio.sleep(10)
+    # Otherwise the requests below could reach a server that was already running.
+    if any(server.poll() is not None for server in servers.values()):
+        sys.exit("refused.py: nats-server did not start; it needs ports 4301 to 4303 and 6301 to 6303")
     await (await nats.connect("127.0.0.1:4301")).jetstream().create_key_value(bucket="all", replicas=3, direct=False)
     former = await leader("1")
     servers[former].send_signal(signal.SIGSTOP)
@@ -52,8 +55,10 @@ async def update(servers: dict[str, subprocess.Popen[bytes]]) -> None:
 
 
 with tempfile.TemporaryDirectory() as work:
-    servers = {node: start(node, work) for node in "123"}
+    servers: dict[str, subprocess.Popen[bytes]] = {}
     try:
+        for name in "123":
+            servers[name] = start(name, work)
         asyncio.run(update(servers))
     finally:
         for server in servers.values():

@@ -1,15 +1,43 @@
 #!/bin/sh
-# stale.sh [SECONDS]: slots are migrated to a node so long after a cut around it has healed. It needs `ip` and `iptables`, and has a network
-# of its own.
+# Migrates slots to a node after a partition around that node has healed. Runs in a private network namespace.
+#
+#   stale.sh [SECONDS]      the delay between the heal and the migration, 0 by default; needs `ip` and `iptables`
 set -eu
-[ "${INSIDE:-}" ] || INSIDE=1 exec unshare --map-root-user --net sh "$0" "$@"
+if [ "${1:-}" != --in-namespace ]; then
+    exec unshare --map-root-user --net sh "$0" --in-namespace "$@"
+fi
+shift
 export PATH="$PATH:/usr/sbin"
-ip link set lo up
-work=$(mktemp -d) && cd "$work"
-servers=
-trap 'kill -9 $servers; rm -r "$work"' EXIT
 
-ask() { node=$1 && shift && valkey-cli -h "127.0.0.$node" "$@"; }
+# The script changes firewall rules. A new namespace has no active interface, unlike the host's.
+active=$(ip -o link show up)
+if [ -n "$active" ]; then
+    echo "stale.sh: this is not a new network namespace" >&2
+    exit 1
+fi
+ip link set lo up
+
+servers=
+clean_up() {
+    for server in $servers; do
+        # The server may have exited already.
+        kill -9 "$server" 2>/dev/null || true
+    done
+    wait
+    cd /
+    rm -rf "$work"
+}
+work=$(mktemp -d)
+work=$(realpath "$work")
+trap clean_up EXIT
+trap 'exit 130' HUP INT TERM PIPE
+cd "$work"
+
+ask() {
+    host=127.0.0.$1
+    shift
+    valkey-cli -h "$host" "$@"
+}
 migrate() { ask "$1" CLUSTER MIGRATESLOTS SLOTSRANGE "$3" "$4" NODE "$(ask "$2" CLUSTER MYID)" >/dev/null; }
 keys() { echo "$(ask 1 DBSIZE) + $(ask 2 DBSIZE) + $(ask 3 DBSIZE) keys"; }
 
@@ -31,7 +59,8 @@ iptables -A INPUT -s 127.0.0.3 ! -d 127.0.0.3 -j DROP
 iptables -A INPUT -d 127.0.0.3 ! -s 127.0.0.3 -j DROP
 migrate 2 1 5461 5461
 sleep 4
-iptables -F
+iptables -D INPUT -s 127.0.0.3 ! -d 127.0.0.3 -j DROP
+iptables -D INPUT -d 127.0.0.3 ! -s 127.0.0.3 -j DROP
 sleep "${1:-0}"
 
 migrate 1 3 3300 3300
