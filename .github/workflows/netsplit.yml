@@ -118,13 +118,13 @@ jobs:
           GH_REPO: ${{ github.repository }}
         run: |
           run=$(gh run list --workflow "$GITHUB_WORKFLOW" --event schedule --status completed --limit 1 --json databaseId --jq '.[].databaseId')
-          if [ -n "$run" ] && gh run download "$run" --name netsplit-nightly --dir last; then echo "since=--since last" >> "$GITHUB_OUTPUT"; fi
+          if [ -n "$run" ] && gh run download "$run" --name netsplit-nightly --dir last; then echo "since=last" >> "$GITHUB_OUTPUT"; fi
       - name: Join the shards
         env:
           GH_TOKEN: ${{ github.token }}
           SINCE: ${{ steps.last.outputs.since }}
         # Without --dry-run the issues are filed, each finding's once, and closed when it is gone.
-        run: cargo run --release --locked -- merge shards/* --out campaign --issues --dry-run $SINCE
+        run: cargo run --release --locked -- merge shards/* --out campaign --issues --dry-run ${SINCE:+--since "$SINCE"}
       - uses: actions/upload-artifact@v7
         if: always()
         with:

@@ -35,14 +35,14 @@ jobs:
           GH_REPO: ${{ github.repository }}
         run: |
           run=$(gh run list --workflow "$GITHUB_WORKFLOW" --event schedule --status completed --limit 1 --json databaseId --jq '.[].databaseId')
-          if [ -n "$run" ] && gh run download "$run" --name netsplit --dir last; then echo "since=--since last" >> "$GITHUB_OUTPUT"; fi
+          if [ -n "$run" ] && gh run download "$run" --name netsplit --dir last; then echo "since=last" >> "$GITHUB_OUTPUT"; fi
       - name: Fresh seeds for half an hour
         if: github.event_name != 'pull_request'
         env:
           SINCE: ${{ steps.last.outputs.since }}
         run: |
           cargo run --release --example netsplit -- campaign --name nightly --seeds "$((GITHUB_RUN_ID * 100000)).." --budget 30m \
-            --out campaign $SINCE
+            --out campaign ${SINCE:+--since "$SINCE"}
       - uses: actions/upload-artifact@v7
         if: always()
         with:
