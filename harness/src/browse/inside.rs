@@ -2,6 +2,8 @@
 
 use std::path::{Component, Path, PathBuf};
 
+use crate::capsule::resolve_latest;
+
 /// The file or folder that `asked`, the decoded path of a request, names below `root`. `None` for whatever is not there, is
 /// hidden, or is not inside `root` when every link is followed. What is served is what was looked at: the path is returned
 /// with its links resolved.
@@ -19,7 +21,7 @@ pub(super) fn inside(root: &Path, asked: &str) -> Option<PathBuf> {
         return None;
     }
     let root = root.canonicalize().ok()?;
-    let found = root.join(asked).canonicalize().ok()?;
+    let found = resolve_latest(&root.join(asked)).canonicalize().ok()?;
     found.starts_with(&root).then_some(found)
 }
 

@@ -180,6 +180,20 @@ impl From<CampaignError> for Failure {
 
 /// Runs the program with this process's arguments, over what is in `registry`.
 pub fn main(registry: &Registry) -> ExitCode {
+    /// The default stack size of the main thread on Linux and macOS. Windows provides only 1 MiB.
+    const STACK_BYTES: usize = 8 << 20;
+
+    if !cfg!(windows) {
+        return run_command(registry);
+    }
+    std::thread::scope(|scope| {
+        let thread = std::thread::Builder::new().name("main".into()).stack_size(STACK_BYTES);
+        let running = thread.spawn_scoped(scope, || run_command(registry)).expect("a new process can start a thread");
+        running.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+    })
+}
+
+fn run_command(registry: &Registry) -> ExitCode {
     // `--seed -1` is a wrong number, and no unknown flag.
     let command = Arguments::command().mut_subcommands(|one| one.allow_negative_numbers(true));
     let parsed = command.clone().try_get_matches().and_then(|matches| Arguments::from_arg_matches(&matches));

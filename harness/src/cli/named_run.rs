@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use super::Failure;
+use crate::capsule::resolve_latest;
 
 /// Where `netsplit run` puts runs.
 pub(super) const RUNS: &str = "results/runs";
@@ -11,14 +12,14 @@ pub(super) const RUNS: &str = "results/runs";
 pub(super) fn path(named: Option<&Path>) -> Result<PathBuf, Failure> {
     let runs = Path::new(RUNS);
     let Some(named) = named else {
-        let latest = runs.join("latest");
+        let latest = resolve_latest(&runs.join("latest"));
         let absent =
             || Failure::wrong_use(format!("no run is named, and there is none in {RUNS}: `netsplit run` makes one"));
         return if latest.exists() { Ok(latest) } else { Err(absent()) };
     };
     let by_name = runs.join(named);
     let is_name = !named.exists() && named.components().count() == 1 && by_name.exists();
-    Ok(if is_name { by_name } else { named.to_owned() })
+    Ok(resolve_latest(if is_name { &by_name } else { named }))
 }
 
 /// The same, but of the latest run, where none is named, what `netsplit run` cut it down to.

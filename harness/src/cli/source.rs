@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use netsplit_checker::{History, fitting};
 
 use super::Failure;
+use crate::capsule::resolve_latest;
 
 /// What a folder calls its history, the most exact first. A store of Jepsen's holds its newest run as `latest`.
 const NAMES: [&str; 5] = ["history.jsonl", "history.edn", "latest/history.jsonl", "latest/history.edn", "history.txt"];
@@ -16,8 +17,8 @@ const STANDARD_INPUT: &str = "-";
 
 /// The file that is meant by `path`.
 pub(super) fn file_of(path: &Path) -> PathBuf {
-    let held = NAMES.iter().map(|name| path.join(name)).find(|file| file.is_file());
-    held.unwrap_or_else(|| path.to_owned())
+    let held = NAMES.iter().map(|name| resolve_latest(&path.join(name))).find(|file| file.is_file());
+    held.unwrap_or_else(|| resolve_latest(path))
 }
 
 /// What a person reads for `path`.

@@ -65,6 +65,8 @@ fn install() {
             }
             let said = info.payload_as_str().unwrap_or("no message").to_owned();
             let location = info.location().map(ToString::to_string).unwrap_or_default();
+            // The location is stored with the run, so it must be the same on every platform.
+            let location = location.replace(std::path::MAIN_SEPARATOR, "/");
             let backtrace = Backtrace::force_capture().to_string();
             FIRST.with_borrow_mut(|first| {
                 first.get_or_insert(Panicked { message: said, location, backtrace, end: EarlyEnd::Panic });
@@ -84,7 +86,7 @@ mod tests {
     fn a_panic_is_caught_with_its_place_and_backtrace() {
         let caught = caught(|| -> Result<(), String> { panic!("node n3 broke") }).expect_err("it panicked");
         assert_eq!(caught.message, "node n3 broke");
-        assert!(caught.location.contains("panics.rs") && !caught.backtrace.is_empty(), "{caught}");
+        assert!(caught.location.contains("simulate/panics.rs") && !caught.backtrace.is_empty(), "{caught}");
     }
 
     #[test]

@@ -3,6 +3,8 @@
 use std::fs;
 use std::process::Command;
 
+use netsplit::capsule::resolve_latest;
+
 use crate::program::{ended_with, netsplit};
 
 /// What is said on standard error, by a command that must end with `code`.
@@ -50,7 +52,8 @@ fn a_capsule_that_is_not_ours_truncated_or_of_another_version_is_refused_in_one_
     let folder = tempfile::tempdir().expect("a temporary folder");
     let arguments = ["run", "--time-limit", "1s", "--nemesis", "none", "--out"];
     ended_with(0, netsplit().args(arguments).arg(folder.path()));
-    let good = fs::read_to_string(folder.path().join("latest/capsule.json")).expect("a capsule was written");
+    let good =
+        fs::read_to_string(resolve_latest(&folder.path().join("latest/capsule.json"))).expect("a capsule was written");
     let refusal = |content: &[u8]| {
         let path = folder.path().join("bad.json");
         fs::write(&path, content).expect("the folder can be written");
@@ -79,7 +82,7 @@ fn a_capsule_whose_run_differs_is_a_failure_of_the_harness_that_names_the_first_
     let folder = tempfile::tempdir().expect("a temporary folder");
     let arguments = ["run", "--time-limit", "2s", "--nemesis", "none", "--out"];
     ended_with(0, netsplit().args(arguments).arg(folder.path()));
-    let capsule = folder.path().join("latest/capsule.json");
+    let capsule = resolve_latest(&folder.path().join("latest/capsule.json"));
     let good = fs::read_to_string(&capsule).expect("a capsule was written");
     // Slower links: the same script, another run.
     let moved = good.replace("\"ms\": 15", "\"ms\": 20");

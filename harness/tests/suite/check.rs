@@ -5,6 +5,8 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
+use netsplit::capsule::resolve_latest;
+
 use crate::program::{self, netsplit};
 
 const WRITE_THEN_READ: &str = "{:process 0 :type :invoke :f :write :value 1}
@@ -108,7 +110,7 @@ fn the_history_of_a_run_is_judged_as_the_run_was() {
         assert!(checked == code && said.contains(&format!("judged as its run of `{system}`")), "{said}");
     }
     // Elsewhere nobody knows what it was held to: a counter whose reads are late is no linearizable one.
-    let (other, history) = (folder.path().join("history.jsonl"), out.join("latest/history.jsonl"));
+    let (other, history) = (folder.path().join("history.jsonl"), resolve_latest(&out.join("latest/history.jsonl")));
     fs::copy(history, &other).expect("it was written");
     let (code, said) = ended(netsplit().arg("check").arg(other));
     assert!(code == 1 && !said.contains("judged as its run"), "{said}");

@@ -4,6 +4,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use netsplit::capsule::digest;
+use netsplit::capsule::resolve_latest;
 use netsplit::judge;
 use netsplit::judge::Overall;
 use netsplit::plan::Config;
@@ -71,7 +72,7 @@ fn a_stale_cache_is_caught_with_evidence_and_its_capsule_replays() {
     let arguments = ["run", "--system", "redis-stale-cache", "--nemesis", "none", "--time-limit", "10s", "--out"];
     let stdout = ended_with(1, netsplit().args(arguments).arg(folder.path())).stdout;
     assert!(stdout.contains("stale-read") && stdout.contains("replay  netsplit replay"), "{stdout}");
-    let capsule = folder.path().join("latest/capsule.json");
+    let capsule = resolve_latest(&folder.path().join("latest/capsule.json"));
     let stdout = ended_with(1, netsplit().arg("replay").arg(&capsule)).stdout;
     assert!(stdout.contains("the same, byte for byte"), "{stdout}");
 }

@@ -3,6 +3,8 @@
 
 use std::fs;
 
+use netsplit::capsule::resolve_latest;
+
 use crate::program::{ended, ended_with, netsplit};
 
 /// A capsule that can be run.
@@ -11,7 +13,7 @@ fn good() -> String {
     let named = ["run", "--workload", "claim", "--nemesis", "partition,crash"];
     let arguments = ["--time-limit", "2s", "--seed", "2", "--out", "runs"];
     let _valid_or_vacuous = ended(netsplit().args(named).args(arguments).current_dir(folder.path()));
-    fs::read_to_string(folder.path().join("runs/latest/capsule.json")).expect("a capsule was written")
+    fs::read_to_string(resolve_latest(&folder.path().join("runs/latest/capsule.json"))).expect("a capsule was written")
 }
 
 /// How `command` refuses a capsule with this content.

@@ -4,6 +4,8 @@
 use std::fs;
 use std::path::Path;
 
+use netsplit::capsule::resolve_latest;
+
 use crate::program::{ended_with, netsplit};
 
 /// Makes a short run in `runs/latest` of the folder.
@@ -47,7 +49,7 @@ fn times_later_than_any_run_are_refused() {
 fn a_capsule_that_an_editor_has_marked_is_a_capsule() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     run(folder.path());
-    let capsule = fs::read(folder.path().join("runs/latest/capsule.json")).expect("it was written");
+    let capsule = fs::read(resolve_latest(&folder.path().join("runs/latest/capsule.json"))).expect("it was written");
     let marked = [b"\xef\xbb\xbf", &capsule[..]].concat();
     fs::write(folder.path().join("marked.json"), marked).expect("the folder can be written");
     ended_with(0, netsplit().args(["replay", "marked.json"]).current_dir(folder.path()));

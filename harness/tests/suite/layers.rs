@@ -25,7 +25,8 @@ fn imports() -> Imports {
     let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
     let mut imports = Imports::new();
     for path in files(&source).into_iter().filter(|path| path.extension().is_some_and(|extension| extension == "rs")) {
-        let inside = path.strip_prefix(&source).expect("it is below").to_string_lossy().replace(".rs", "");
+        let inside =
+            path.strip_prefix(&source).expect("it is below").to_string_lossy().replace(".rs", "").replace('\\', "/");
         let is_test = inside.split('/').any(|part| part == "tests");
         let top = inside.split('/').next().expect("a path has a part").to_owned();
         if !is_test && !["lib", "main"].contains(&top.as_str()) {

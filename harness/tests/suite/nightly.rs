@@ -5,6 +5,7 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
+use netsplit::capsule::resolve_latest;
 use netsplit::sweep::campaign::outcome::Outcome;
 use sha2::Digest;
 
@@ -277,7 +278,7 @@ fn a_kept_capsule_with_another_run_is_a_note_and_one_that_can_t_be_run_is_no_pas
     fs::create_dir(&kept).unwrap();
     let run = ["run", "--nemesis", "none", "--time-limit", "1s", "--nodes", "2", "--clients", "2", "--out", "r"];
     netsplit(at.path(), &run, 0);
-    let capsule = fs::read_to_string(at.path().join("r/latest/capsule.json")).unwrap();
+    let capsule = fs::read_to_string(resolve_latest(&at.path().join("r/latest/capsule.json"))).unwrap();
     let put = |name: &str, text: &str| fs::write(kept.join(name), text).unwrap();
     let digest = capsule.split("\"digest\": \"").nth(1).unwrap()[..64].to_owned();
     put("same.json", &capsule);

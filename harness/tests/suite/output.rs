@@ -1,5 +1,6 @@
 //! Who listens: a program gets one JSON document a line of every command that tells results; a person can have less, or more.
 
+use netsplit::capsule::resolve_latest;
 use serde_json::Value;
 
 use crate::program::{ended_with, netsplit};
@@ -28,7 +29,7 @@ fn a_finding_is_told_as_documents_by_every_command_on_its_way() {
     assert_eq!((&runs["kind"], &runs["verdicts"]["invalid"]), (&"runs".into(), &1.into()));
     assert_eq!(runs["shrunk"][0]["signature"], run["signatures"][0], "{runs}");
     let whole = folder.path().join(run["folder"].as_str().expect("a path"));
-    let latest = folder.path().join("latest").canonicalize().expect("a run was written");
+    let latest = resolve_latest(&folder.path().join("latest")).canonicalize().expect("a run was written");
     assert_eq!(latest, whole.canonicalize().expect("it was written"), "the latest run is not what it was cut down to");
     let capsule = format!("{}/capsule.json", run["folder"].as_str().expect("a path"));
     let replayed = describe(&["replay", &capsule], 1);

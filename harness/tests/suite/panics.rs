@@ -2,6 +2,8 @@
 
 use std::fs;
 
+use netsplit::capsule::resolve_latest;
+
 use crate::program::{ended_with, netsplit};
 
 #[test]
@@ -10,7 +12,9 @@ fn a_panic_of_a_node_is_a_finding_of_its_run_and_the_batch_goes_on() {
     let arguments = ["run", "--system", "planted-panic", "--nemesis", "none", "--time-limit", "4s", "--seed", "0..3"];
     let stdout = ended_with(1, netsplit().args(arguments).arg("--out").arg(folder.path())).stdout;
     assert!(stdout.contains("3 runs: 3 invalid") && stdout.contains("an invariant of n2 is broken"), "{stdout}");
-    let read = |name: &str| fs::read_to_string(folder.path().join("latest").join(name)).expect("the run has its files");
+    let read = |name: &str| {
+        fs::read_to_string(resolve_latest(&folder.path().join("latest")).join(name)).expect("the run has its files")
+    };
     assert!(read("results.json").contains("planted.rs"), "the evidence names the place");
     assert!(
         read("log.txt").contains("stack backtrace") || read("log.txt").contains("planted.rs"),

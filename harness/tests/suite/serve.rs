@@ -65,7 +65,7 @@ impl Served {
         assert!(interrupt.expect("there is a kill").success());
         assert_eq!(self.process.wait().expect("it ends").code(), Some(0));
         for number in numbers {
-            assert!(!Path::new("/proc").join(&number).exists(), "process {number} is left");
+            assert!(!is_alive(&number), "process {number} is left");
         }
         let data = self.words("data");
         assert_eq!(Path::new(data[1]).exists(), data[2] == "kept", "{data:?}");
@@ -217,6 +217,11 @@ fn the_printed_requests_work_as_printed() {
     }
 }
 
+/// Returns whether a process with this ID exists.
+fn is_alive(pid: &str) -> bool {
+    Command::new("kill").args(["-0", pid]).output().expect("`kill` is installed").status.success()
+}
+
 /// The status that a `curl -i` shows.
 fn status_of(line: &str) -> u16 {
     let output = Command::new("sh").args(["-c", line]).output().expect("there is a shell");
@@ -230,7 +235,7 @@ fn a_killed_server_leaves_nothing_behind() {
     let numbers: Vec<String> = served.printed.iter().filter_map(|line| number(line)).collect();
     served.process.kill().expect("it is a child");
     served.process.wait().expect("it ends");
-    soon(|| numbers.iter().all(|number| !Path::new("/proc").join(number).exists()).then_some(()));
+    soon(|| numbers.iter().all(|number| !is_alive(number)).then_some(()));
     let data = served.words("data")[1].to_owned();
     std::fs::remove_dir_all(data).expect("whoever is killed can't remove its folder");
 }

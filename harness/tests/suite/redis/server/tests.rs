@@ -38,6 +38,7 @@ fn the_log_of_a_running_server_is_left_alone() {
     assert!(matches!(server.replace_aof(b""), Err(RedisServerError::WrongState(_))));
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn a_dropped_server_leaves_no_process_and_no_folder() {
     let Some(server) = server() else { return };

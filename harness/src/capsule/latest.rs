@@ -1,0 +1,95 @@
+//! `latest`, the name of the most recent run in an output directory.
+//!
+//! It is a symbolic link where possible. Windows requires a privilege to create links and some file systems have none, so there it is
+//! a file that contains the run's name. Readers accept both forms on every platform.
+
+use std::ffi::OsStr;
+use std::path::{Component, Path, PathBuf};
+use std::sync::{Mutex, PoisonError};
+use std::{fs, io};
+
+use crate::untrusted;
+
+const LATEST: &str = "latest";
+
+/// The maximum length of a file name on common file systems.
+const MAX_NAME_BYTES: u64 = 255;
+
+/// Points the `latest` next to a run's directory to that run.
+pub fn point_latest(folder: &Path) -> io::Result<()> {
+    // On Windows, concurrent renames to one name can fail.
+    static RENAMING: Mutex<()> = Mutex::new(());
+
+    let name = folder.file_name().expect("a run's directory has a name");
+    // The temporary name is specific to the run because other processes may use the same output directory.
+    let next = folder.with_file_name(format!(".latest-{}.unfinished", name.display()));
+    let _absent = fs::remove_file(&next);
+    symlink(name, &next).or_else(|_| fs::write(&next, name.as_encoded_bytes()))?;
+    let _renaming = RENAMING.lock().unwrap_or_else(PoisonError::into_inner);
+    fs::rename(&next, folder.with_file_name(LATEST))
+}
+
+#[cfg(unix)]
+fn symlink(target: &OsStr, link: &Path) -> io::Result<()> {
+    std::os::unix::fs::symlink(target, link)
+}
+
+#[cfg(not(unix))]
+fn symlink(_target: &OsStr, _link: &Path) -> io::Result<()> {
+    Err(io::ErrorKind::Unsupported.into())
+}
+
+/// Replaces a `latest` file in `path` with the run that it names. Other paths, including symbolic links, are returned unchanged.
+pub fn resolve_latest(path: &Path) -> PathBuf {
+    let resolved = path.ancestors().find_map(|ancestor| {
+        let mut run = named_run(ancestor)?;
+        run.extend(path.strip_prefix(ancestor).ok()?);
+        Some(run)
+    });
+    resolved.unwrap_or_else(|| path.to_owned())
+}
+
+/// Returns the sibling directory that `file` names, if `file` is a `latest` file.
+fn named_run(file: &Path) -> Option<PathBuf> {
+    if file.file_name()? != LATEST {
+        return None;
+    }
+    // Collecting the components drops a trailing separator, which would make opening the file fail.
+    let file: PathBuf = file.components().collect();
+    let name = String::from_utf8(untrusted::bytes(&file, MAX_NAME_BYTES).ok()?).ok()?;
+    let [Component::Normal(name)] = Path::new(&name).components().collect::<Vec<_>>()[..] else { return None };
+    Some(file.with_file_name(name)).filter(|run| run.is_dir())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn concurrent_runs_can_each_become_the_latest() {
+        let out = tempfile::tempdir().unwrap();
+        let pointed = std::thread::scope(|scope| {
+            let point = |job: u32| (0..200).try_for_each(|run| point_latest(&out.path().join(format!("{job}-{run}"))));
+            let jobs: Vec<_> = (0..4).map(|job| scope.spawn(move || point(job))).collect();
+            jobs.into_iter().try_for_each(|job| job.join().expect("no job panics"))
+        });
+        pointed.expect("the jobs do not interfere");
+        assert!(fs::symlink_metadata(out.path().join(LATEST)).is_ok());
+        assert_eq!(fs::read_dir(out.path()).unwrap().count(), 1, "no temporary file is left");
+    }
+
+    #[test]
+    fn a_latest_file_resolves_only_to_a_sibling_directory() {
+        let out = tempfile::tempdir().unwrap();
+        let (run, latest) = (out.path().join("run"), out.path().join(LATEST));
+        fs::create_dir_all(run.join("nested")).unwrap();
+        fs::write(&latest, "run").unwrap();
+        assert_eq!(resolve_latest(&latest), run);
+        assert_eq!(resolve_latest(&out.path().join("latest/")), run);
+        assert_eq!(resolve_latest(&latest.join("log.txt")), run.join("log.txt"));
+        for contents in ["", "missing", "..", "run/nested", run.to_str().unwrap(), "{\"index\": 0}\n"] {
+            fs::write(&latest, contents).unwrap();
+            assert_eq!(resolve_latest(&latest), latest, "{contents}");
+        }
+    }
+}
