@@ -2,12 +2,14 @@
 
 use std::process::{Command, Stdio};
 
+use netsplit_processes::Platform;
+
 use super::output::{self, say};
 use super::{Failure, HARNESS_FAILED, check_determinism, cores};
 use crate::plan::Config;
 use crate::plan::case::Case;
 use crate::registry::Registry;
-use crate::simulate::redis_server;
+use crate::simulate::{probe_engine, redis_server};
 use serde_json::json;
 
 /// The browsers that the tests of the reports look for.
@@ -15,9 +17,18 @@ const BROWSERS: [&str; 4] = ["chromium", "chromium-browser", "google-chrome", "g
 
 /// Exit code 0 if netsplit works here, whatever optional thing is missing; 70 if two processes disagree on a run.
 pub(super) fn doctor(registry: &Registry) -> Result<u8, Failure> {
+    tell("platform", &format!("{}: simulated systems, `check`, reports and campaigns work", Platform::current()));
+    let engine = probe_engine();
+    match &engine {
+        Ok(()) => tell("real programs", "supported: a test program ran under ptrace"),
+        Err(error) => tell("real programs", &format!("unavailable: {error}")),
+    }
     tell("cores", &format!("{}: as many runs at a time, unless `--jobs` says otherwise", cores()));
     match redis_server::version() {
-        Ok(version) => tell("redis-server", &format!("version {version}: `run --redis server` works")),
+        Ok(version) => {
+            let status = if engine.is_ok() { "works" } else { "is unavailable here" };
+            tell("redis-server", &format!("version {version}: `run --redis server` {status}"));
+        }
         Err(error) => tell("redis-server", &format!("missing, needed only for `run --redis server` ({error})")),
     }
     match BROWSERS.iter().find_map(|name| version_of(name)) {

@@ -13,6 +13,7 @@ use crate::maelstrom::options::{Kind, Spread, Topology};
 use crate::maelstrom::program;
 use crate::plan::Config;
 use crate::registry::Registry;
+use crate::simulate::require_engine;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -170,6 +171,7 @@ fn level(text: &str) -> Result<String, String> {
 
 pub(super) fn maelstrom(arguments: &Arguments, registry: &Registry) -> Result<u8, Failure> {
     let Command::Test(test) = &arguments.command;
+    require_engine().map_err(Failure::harness)?;
     let program = program::find(&test.bin).map_err(Failure::wrong_use)?;
     let command = [vec![program.path], test.args.clone()].concat();
     let mut cluster = test.options().cluster(&command, test.node_count);

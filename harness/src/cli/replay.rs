@@ -15,7 +15,7 @@ use crate::plan::case::Case;
 use crate::plan::{Plan, RedisKind};
 use crate::recording::Recording;
 use crate::registry::Registry;
-use crate::simulate::redis_server;
+use crate::simulate::{redis_server, require_engine};
 use crate::sweep::campaign::regressions::{self, Kept};
 use serde_json::json;
 
@@ -179,6 +179,7 @@ pub(super) fn rerun(path: &Path, registry: &Registry) -> Result<(Capsule, Trial)
     let (capsule, case) = read(path, registry)?;
     tell_other_programs(&capsule, &case);
     if case.redis == RedisKind::Server {
+        require_engine().map_err(Failure::harness)?;
         let here = redis_server::version().map_err(Failure::wrong_use)?;
         if capsule.redis_version.as_deref() != Some(here.as_str()) {
             let wanted = capsule.redis_version.as_deref().unwrap_or("an unknown version");

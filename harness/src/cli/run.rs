@@ -23,7 +23,7 @@ use crate::plan::case::Case;
 use crate::recording::log;
 use crate::registry::Registry;
 use crate::report::words::about;
-use crate::simulate::{NoPrograms, NoRun, Unfinished, redis_server};
+use crate::simulate::{NoPrograms, NoRun, Unfinished, redis_server, require_engine};
 use crate::sweep::jobs::Jobs;
 use crate::untrusted::{escaped, shown};
 
@@ -96,7 +96,10 @@ pub(super) fn run(arguments: &Arguments, registry: &Registry) -> Result<u8, Fail
     }
     let redis_version = match arguments.plan.redis {
         RedisKind::Embedded => None,
-        RedisKind::Server => Some(redis_server::version().map_err(Failure::wrong_use)?),
+        RedisKind::Server => {
+            require_engine().map_err(Failure::harness)?;
+            Some(redis_server::version().map_err(Failure::wrong_use)?)
+        }
     };
     let Arguments { seed, jobs, require, no_shrink, out, .. } = arguments;
     let (seeds, shrinks) = (seed.clone(), !no_shrink);

@@ -46,6 +46,7 @@ use crate::simulate::redis_kind::Redis;
 use clients::Tally;
 use hosts::Hosts;
 pub use processes::NoPrograms;
+pub(crate) use processes::{probe_engine, require_engine};
 use shared_history::SharedHistory;
 use supervisor::Supervisor;
 

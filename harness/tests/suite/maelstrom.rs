@@ -1,5 +1,7 @@
 //! `netsplit maelstrom test`: what its users type, and what they do next.
 
+#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
+
 use std::fs;
 use std::path::Path;
 
@@ -15,7 +17,7 @@ fn a_lost_broadcast_is_replayed_and_reduced_to_one_cut_one_broadcast_and_one_rea
     let mut test = netsplit();
     test.current_dir(folder.path()).args(["maelstrom", "test"]).args(flags).args(["--bin", PYTHON, "--"]);
     let found = ended(test.args([NODE, "broadcast", "wrong"]));
-    if !Path::new(PYTHON).exists() || found.said().contains("forbids to trace") {
+    if !Path::new(PYTHON).exists() || found.said().contains("needs ptrace") {
         return println!("skipped: {}", found.said());
     }
     assert!(
@@ -53,7 +55,7 @@ fn what_nodes_send_and_receive_is_printed_on_request() {
     let mut test = netsplit();
     test.current_dir(folder.path()).args(["maelstrom", "test"]).args(flags).args(["--bin", PYTHON, "--"]);
     let ended = ended(test.args([NODE, "echo", "right"]));
-    if !Path::new(PYTHON).exists() || ended.said().contains("forbids to trace") {
+    if !Path::new(PYTHON).exists() || ended.said().contains("needs ptrace") {
         return println!("skipped: {}", ended.said());
     }
     for said in ["n0 receives {", "n0 sends {"] {

@@ -37,6 +37,7 @@ mod own_server;
 mod own_sockets;
 mod panics;
 mod ping_pong;
+mod platforms;
 mod program;
 mod published;
 mod real_programs;

@@ -7,7 +7,6 @@ use std::process::Command;
 
 use netsplit::capsule::resolve_latest;
 use netsplit::sweep::campaign::outcome::Outcome;
-use sha2::Digest;
 
 use crate::program::{self, ended, ended_with};
 use crate::schema::flaws;
@@ -252,7 +251,7 @@ fn a_finding_has_one_issue_whatever_its_title_is_by_now() {
     fs::write(at.path().join("m/results.json"), results.replace("\"redis-stale-cache\"", "\"redis\"")).unwrap();
     let title = "netsplit: redis/linearizable/stale-read under no fault";
     campaign(at.path(), &["--systems", mended, "--workloads", "register", "--nemeses", "none", "--seeds", "0..1"], 0);
-    let mark = &format!("{:x}", sha2::Sha256::digest(title))[..16];
+    let mark = &format!("{:x}", <sha2::Sha256 as sha2::Digest>::digest(title))[..16];
     fs::write(
         at.path().join("by-text.json"),
         issue("ours", &format!("Finding {mark}.")).replace("{\"", "{\"number\":7,\""),

@@ -1,11 +1,10 @@
 //! Campaigns night after night in one place: nothing that was found is lost, and what ends before its time leaves what it knows.
 
-use std::collections::BTreeSet;
 use std::fs;
-use std::io::{BufRead, BufReader};
 use std::path::Path;
-use std::process::{Command, Stdio};
+use std::process::Command;
 
+use netsplit::capsule::resolve_latest;
 use netsplit::sweep::campaign::outcome::Outcome;
 
 use crate::program::{self, ended_with};
@@ -69,6 +68,10 @@ fn a_second_campaign_with_the_same_first_seed_leaves_what_the_first_found() {
 #[cfg(unix)]
 #[test]
 fn a_campaign_that_is_cancelled_says_what_it_knows_and_no_other_worked_in_its_folder() {
+    use std::collections::BTreeSet;
+    use std::io::{BufRead, BufReader};
+    use std::process::Stdio;
+
     let at = tempfile::tempdir().unwrap();
     let cells = ["--systems", "redis-stale-cache", "--nemeses", "none", "--seeds", "0..100000", "--out", "c"];
     let mut first = campaign(at.path(), &cells).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
@@ -146,7 +149,7 @@ fn a_kept_bug_of_another_service_fails_no_campaign_that_does_not_test_it() {
     let at = tempfile::tempdir().unwrap();
     let run = ["run", "--nemesis", "none", "--time-limit", "1s", "--nodes", "2", "--clients", "2", "--out", "r"];
     ended_with(0, program::netsplit().current_dir(at.path()).args(run));
-    let capsule = read(&at.path().join("r/latest/capsule.json"));
+    let capsule = read(&resolve_latest(&at.path().join("r/latest/capsule.json")));
     let kept = at.path().join("netsplit-regressions");
     fs::create_dir(&kept).unwrap();
     fs::write(kept.join("theirs.json"), capsule.replace("\"system\": \"redis\"", "\"system\": \"orders\"")).unwrap();
@@ -210,6 +213,7 @@ fn replace(command: &mut Command, flag: &str, value: &str) {
     *command = other;
 }
 
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 #[test]
 fn what_is_new_in_a_service_is_traced_to_its_commit() {
     let at = tempfile::tempdir().unwrap();
@@ -242,7 +246,7 @@ fn what_is_new_in_a_service_is_traced_to_its_commit() {
     ]);
     night.args(["--time-limit", "2s", "--clients", "3", "--rate", "10", "--canary-runs", "1", "--candidates", "1"]);
     let first = program::ended(&mut night);
-    if ["forbids to trace", "is not installed", "need Linux"].iter().any(|why| first.said().contains(why)) {
+    if ["needs ptrace", "is not installed", "needs native x86-64 Linux"].iter().any(|why| first.said().contains(why)) {
         return println!("skipped: {}", first.said());
     }
     assert_eq!(first.code, 0, "{}", first.said());

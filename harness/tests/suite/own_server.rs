@@ -1,5 +1,7 @@
 //! Servers that a file describes, as a person runs them: without faults, or with a schedule by hand.
 
+#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
+
 mod client_programs;
 mod compose;
 mod faults;

@@ -1,5 +1,7 @@
 //! Clusters of real programs, as a person runs them. Where a program is missing, or programs can't be traced, a test skips with a word.
 
+#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
+
 use std::path::Path;
 
 use netsplit::cluster::ready_made::READY_MADE;
@@ -14,7 +16,9 @@ fn example(name: &str) -> String {
 /// A command of netsplit in its folder, away from the capsules that this package keeps; `None` if programs can't be run here.
 fn run(arguments: &str, out: &Path) -> Option<Ended> {
     let ended = program::ended(program::netsplit().args(arguments.split(' ')).arg("--out").arg(out).current_dir(out));
-    let why = ["forbids to trace", "is not installed", "need Linux"].into_iter().find(|why| ended.stderr.contains(why));
+    let why = ["needs ptrace", "is not installed", "needs native x86-64 Linux"]
+        .into_iter()
+        .find(|why| ended.stderr.contains(why));
     if let Some(why) = why {
         println!("skipped: {why}: {}", ended.stderr);
         return None;

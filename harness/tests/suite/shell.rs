@@ -25,6 +25,9 @@ fn completions_and_the_manual_page_know_every_command() {
 fn the_doctor_runs_a_plan_in_two_processes() {
     let said_all = said(&["doctor"]);
     assert!(said_all.contains("two processes agreed on all") && said_all.contains("redis-server"), "{said_all}");
+    let platform = netsplit_processes::Platform::current();
+    assert!(said_all.contains(&format!("platform      {platform}")), "{said_all}");
+    assert_eq!(said_all.contains("real programs supported"), platform.supports_engine(), "{said_all}");
 }
 
 #[test]

@@ -5,13 +5,11 @@ use std::io;
 /// Why a cluster can't run, or can't run on.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    /// This is another system or another processor.
-    #[error("real programs under virtual time need Linux on x86-64")]
+    /// The [`Platform`](crate::Platform) does not support this kind of cluster.
+    #[error("running real programs needs native x86-64 Linux, but this is {}", crate::Platform::current())]
     WrongSystem,
     /// The kernel, or the rules of a container, forbid to trace processes.
-    #[error(
-        "this machine forbids to trace programs (ptrace: {0}); a container needs Docker's default rules or wider ones"
-    )]
+    #[error("running real programs needs ptrace, which this machine or container forbids: {0}")]
     TracingForbidden(io::Error),
     /// A program did not start.
     #[error("`{program}` did not start: {error}")]

@@ -25,25 +25,22 @@ mod event;
 mod kept;
 mod network;
 mod output_limits;
+mod platform;
 mod program;
 mod real_time;
 
-#[cfg(not(all(target_os = "linux", target_arch = "x86_64")))]
-mod elsewhere;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+#[allow(unreachable_pub, reason = "`pub` marks the methods that `platform::api` forwards")]
 mod engine;
 #[cfg(test)]
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod tests;
 
 pub use cluster::Cluster;
-#[cfg(not(all(target_os = "linux", target_arch = "x86_64")))]
-pub use elsewhere::Engine;
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-pub use engine::Engine;
 pub use error::Error;
 pub use event::{End, Event, Refusal, Timeouts};
 pub use kept::kept_to_processor;
 pub use network::{Carrier, Client, Happening, Hosts, Links, Network, Packet, PacketKind, Way};
+pub use platform::{Emulator, Engine, Platform};
 pub use program::{Bounds, DiskUse, Machine, NodeId, PROJECT_DIRECTORY, Program, Trouble};
 pub use real_time::{RealTime, listening};

@@ -8,6 +8,7 @@ use crate::cli::planted_bugs::{tell_rows, write};
 use crate::cli::{Failure, interrupt, make_folder, say, unwritten};
 use crate::cluster::ready_made::ReadyMade;
 use crate::registry::Registry;
+use crate::simulate::require_engine;
 use crate::sweep::servers::describe::{self, PAGE, TABLE};
 use crate::sweep::servers::{self, Budget, ServerResult};
 use crate::sweep::table::Table;
@@ -19,6 +20,7 @@ const SEEDS: u64 = 50;
 pub(super) fn measure(arguments: &Arguments, registry: &Registry) -> Result<u8, Failure> {
     let (out, wanted) = (arguments.out(), wanted(&arguments.only)?);
     let budget = Budget { seeds: arguments.seeds.unwrap_or(SEEDS), cpu: arguments.budget, stop: &interrupt::came };
+    require_engine().map_err(Failure::harness)?;
     make_folder(out)?;
     let mut made = Table::default();
     for server in wanted {

@@ -22,6 +22,7 @@ use super::links::SimulatedLinks;
 use super::log::LogFile;
 use super::machine::Settings;
 use super::pace::Pace;
+use super::support;
 use crate::cluster::Mounts;
 use crate::cluster::node_program::{NodeProgram, client_address, node_address};
 use crate::deployment::{Installed, Size};
@@ -103,6 +104,7 @@ impl Programs {
         };
         let Some(installed) = case.deployment().programs(&size)? else { return Ok(None) };
         let Installed { nodes: mut programs, clients, port, in_real_time, clocks_begin, protocol, mounts } = installed;
+        if in_real_time.is_some() { support::require_real_time() } else { support::require_engine() }?;
         let folder = RunFolder::new()?;
         let mut engine = if let Some(ports) = in_real_time {
             Cluster::Real(RealTime::new(folder.path(), ports)?.into())

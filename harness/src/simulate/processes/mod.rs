@@ -18,6 +18,7 @@
 //! | `floods` | limits on the output of programs |
 //! | `ready` | waits until clients can use the nodes |
 //! | `monotonic` | asks nodes for numbers that must never go down |
+//! | `support` | checks whether this machine can run real programs |
 
 mod client;
 mod connection;
@@ -31,6 +32,7 @@ mod machine;
 mod monotonic;
 mod pace;
 mod ready;
+mod support;
 
 use std::time::Duration;
 
@@ -40,12 +42,13 @@ use crate::cluster::NotAllowed;
 pub use crate::cluster::node_program::{NodeProgram, address};
 use crate::recording::{EarlyEnd, Panicked};
 pub(crate) use engine::Programs;
+pub(crate) use support::{probe_engine, require_engine};
 
 /// Why the programs of a case can't run, or could not run on.
 #[derive(Debug, thiserror::Error)]
 pub enum NoPrograms {
     /// The engine can't run here, or a program did what can't be repeated.
-    #[error("{0}{cure}", cure = without_engine(.0))]
+    #[error("{0}{alternatives}", alternatives = support::alternatives(.0))]
     Engine(#[from] netsplit_processes::Error),
     /// Nobody here has chosen to run them.
     #[error(transparent)]
@@ -92,12 +95,6 @@ pub enum NoPrograms {
     /// There is no folder for the run.
     #[error("the programs have no folder for their files: {0}")]
     Folder(String),
-}
-
-/// What to do where the engine can't run.
-fn without_engine(error: &Error) -> &'static str {
-    let is_nowhere = matches!(error, Error::WrongSystem | Error::TracingForbidden(_));
-    if is_nowhere { "; `--real-time` runs them without it, and without replay" } else { "" }
 }
 
 impl NoPrograms {

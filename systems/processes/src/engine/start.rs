@@ -71,7 +71,7 @@ impl Engine {
             Ok((pid, sys::wait(Some(pid))))
         })
         .map_err(|error: io::Error| match error.raw_os_error() {
-            Some(libc::EPERM) => Error::TracingForbidden(error),
+            Some(libc::EPERM | libc::ENOSYS) => Error::TracingForbidden(error),
             _ => failed(error),
         })?;
         if let (_, Stop::Ended(Exit::Code(error))) = stop.map_err(Error::system("waiting for a program"))? {

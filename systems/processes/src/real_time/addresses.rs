@@ -88,7 +88,9 @@ impl Addresses {
     }
 }
 
+// macOS has no loopback address other than 127.0.0.1 by default.
 #[cfg(test)]
+#[cfg(target_os = "linux")]
 mod tests {
     use super::*;
 

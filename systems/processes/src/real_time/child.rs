@@ -2,14 +2,11 @@
 
 use std::fs::{File, OpenOptions};
 use std::io::{self, Read, Write};
-use std::os::unix::process::{CommandExt, ExitStatusExt};
 use std::path::Path;
 use std::process::{self, ChildStdin, Command, Stdio};
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 
-use nix::sys::signal::{Signal, killpg};
-use nix::unistd::Pid;
-
+use super::group::{self, Signal};
 use super::streams::{Input, LogWatcher};
 use crate::output_limits::{input_excess, log_excess};
 use crate::{Engine, Program};
@@ -38,7 +35,8 @@ impl Child {
         let variables = program.environment.iter().map(|(name, value)| (name, Program::in_folder(value, folder)));
         let mut command = Command::new(&program.path);
         command.args(&program.arguments).env_clear().envs(variables);
-        command.current_dir(folder).process_group(0).stderr(log.try_clone()?);
+        command.current_dir(folder).stderr(log.try_clone()?);
+        group::lead_new_group(&mut command);
         if program.talks {
             command.stdin(Stdio::piped()).stdout(Stdio::piped());
         } else {
@@ -51,7 +49,8 @@ impl Child {
             printed
         });
         let mut guard = Command::new("sh");
-        guard.args(["-c", GUARD, &process.id().to_string()]).process_group(0).stdin(Stdio::piped());
+        guard.args(["-c", GUARD, &process.id().to_string()]).stdin(Stdio::piped());
+        group::lead_new_group(&mut guard);
         guard.stdout(Stdio::null()).stderr(Stdio::null());
         match Engine::between_runs(|| guard.spawn()) {
             Ok(guard) => Child { process, guard, printed, input: None, log_watcher: None }.with_streams(log),
@@ -66,9 +65,7 @@ impl Child {
     fn with_streams(mut self, log: File) -> io::Result<Child> {
         let leader = self.process.id();
         self.input = self.process.stdin.take().map(Input::new).transpose()?;
-        self.log_watcher = Some(LogWatcher::new(log, move || {
-            let _ = killpg(Pid::from_raw(leader.cast_signed()), Signal::SIGKILL);
-        })?);
+        self.log_watcher = Some(LogWatcher::new(log, move || group::send(leader, Signal::Kill))?);
         Ok(self)
     }
 
@@ -96,15 +93,12 @@ impl Child {
 
     /// Its exit status, or minus the signal that ended it; `None` while it runs.
     pub(super) fn status(&mut self) -> io::Result<Option<i32>> {
-        let ended = self.process.try_wait()?;
-        Ok(ended.map(|status| status.code().unwrap_or_else(|| -status.signal().unwrap_or_default())))
+        Ok(self.process.try_wait()?.map(group::exit_code))
     }
 
     /// Signals all of its processes.
     pub(super) fn signal(&self, signal: Signal) {
-        let group = i32::try_from(self.process.id()).expect("process numbers are small");
-        // None of them may be left.
-        let _ = killpg(Pid::from_raw(group), signal);
+        group::send(self.process.id(), signal);
     }
 }
 
@@ -112,7 +106,7 @@ impl Drop for Child {
     fn drop(&mut self) {
         // The watcher must not signal the group after its ID has been released.
         self.log_watcher = None;
-        self.signal(Signal::SIGKILL);
+        self.signal(Signal::Kill);
         let _ = self.process.wait();
         let written = self.guard.stdin.take().map(|mut line: ChildStdin| line.write_all(b"\n"));
         // A guard that can't be told has ended, or would signal a group that is gone.
@@ -134,6 +128,7 @@ fn pass_on(output: &mut impl Read, sends: &SyncSender<Vec<u8>>) {
 }
 
 #[cfg(test)]
+#[cfg(unix)]
 mod tests {
     use std::sync::mpsc::RecvTimeoutError;
     use std::time::Duration;

@@ -7,12 +7,13 @@
 //! | `owner` | which program opened a connection |
 //! | `streams` | limits on a program's input and log |
 //! | `wires` | the connections |
-//! | `child` | a program that runs |
+//! | `child`, `group` | a running program and its process group |
 //!
 //! What needs the engine is missing: clocks that are turned, disks with troubles, and a power loss that takes what was not synced.
 
 mod addresses;
 mod child;
+mod group;
 mod owner;
 mod streams;
 mod wires;
@@ -24,12 +25,11 @@ use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4, TcpListener};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use nix::sys::signal::Signal;
-
-use crate::{End, Error, Event, Machine, NodeId, Program, Refusal};
+use crate::{End, Error, Event, Machine, NodeId, Platform, Program, Refusal};
 use addresses::Addresses;
 pub use addresses::listening;
 use child::Child;
+use group::Signal;
 use wires::Wires;
 
 /// How often it looks what the programs did.
@@ -71,7 +71,12 @@ struct Gate {
 
 impl RealTime {
     /// A cluster without nodes whose files are below `folder`, and whose nodes reach one another on these ports.
+    ///
+    /// Returns [`Error::WrongSystem`] unless [`Platform::supports_real_time`] is true.
     pub fn new(folder: &Path, ports: BTreeSet<u16>) -> Result<RealTime, Error> {
+        if !Platform::current().supports_real_time() {
+            return Err(Error::WrongSystem);
+        }
         let addresses = Addresses::claim().map_err(Error::system(
             "no loopback address but 127.0.0.1 can be used (macOS needs `ifconfig lo0 alias`)",
         ))?;
@@ -256,12 +261,12 @@ impl RealTime {
 
     /// Lets the program of a node stand still.
     pub fn pause(&mut self, node: NodeId) {
-        self.signal(node, Signal::SIGSTOP);
+        self.signal(node, Signal::Stop);
     }
 
     /// Lets it go on.
     pub fn resume(&mut self, node: NodeId) {
-        self.signal(node, Signal::SIGCONT);
+        self.signal(node, Signal::Continue);
     }
 
     fn signal(&self, node: NodeId, signal: Signal) {
@@ -279,7 +284,9 @@ fn size(folder: &Path) -> u64 {
         .sum()
 }
 
+// These tests bind loopback addresses other than 127.0.0.1, which only Linux provides by default.
 #[cfg(test)]
+#[cfg(target_os = "linux")]
 mod tests {
     use super::*;
 

@@ -57,6 +57,7 @@ fn by_lsof(from: SocketAddrV4, leaders: &[u32]) -> Option<u32> {
 }
 
 #[cfg(test)]
+#[cfg(target_os = "linux")]
 mod tests {
     use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
 

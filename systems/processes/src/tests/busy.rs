@@ -53,7 +53,7 @@ print(ctypes.CDLL(None).epoll_wait(poll.fileno(), ctypes.create_string_buffer(12
     assert_eq!(engine.run().unwrap(), []);
     // The signal is there, and the thread waits, when another signal makes the engine look who takes it.
     engine.threads.values().for_each(|thread| stop(thread.tid));
-    engine.signalled.extend(engine.processes.keys());
+    engine.signalled = engine.processes.keys().copied().collect();
     while engine.is_running(node) {
         engine.run().unwrap();
         let next = engine.next_timer().unwrap_or(engine.now());

@@ -1,0 +1,231 @@
+//! The public API of the engine, which is the same on every platform.
+
+use std::collections::BTreeMap;
+use std::marker::PhantomData;
+use std::net::SocketAddrV4;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use crate::{Bounds, DiskUse, End, Error, Event, Machine, NodeId, Platform, Program, Refusal, Timeouts, Trouble};
+
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+type Backend = crate::engine::Engine;
+
+/// Other platforms have no implementation, so no `Engine` can exist there.
+#[cfg(not(all(target_os = "linux", target_arch = "x86_64")))]
+type Backend = std::convert::Infallible;
+
+/// A cluster of real programs that the caller steps through virtual time.
+///
+/// Call [`run`](Engine::run) until all threads are blocked, and handle the [events](Event) as the network would. Then
+/// [advance](Engine::advance_to) the clock to the [next timer](Engine::next_timer) or the next network delivery, and repeat. The programs
+/// are killed when the engine is dropped or its thread exits.
+///
+/// An engine cannot move to another thread, because ptrace ties a program to the thread that traces it. That thread should have no
+/// other child processes while the engine runs.
+///
+/// The type exists on every platform, but [`Engine::new`] succeeds only on native x86-64 Linux.
+#[derive(Debug)]
+pub struct Engine {
+    backend: Backend,
+    /// Keeps the type `!Send` on platforms without a backend too.
+    not_send: PhantomData<*const ()>,
+}
+
+/// Expands to a block that evaluates `$linux` on x86-64 Linux and `$other` elsewhere. The unused expression is not compiled.
+macro_rules! by_platform {
+    ($linux:expr, $other:expr) => {{
+        #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+        {
+            $linux
+        }
+        #[cfg(not(all(target_os = "linux", target_arch = "x86_64")))]
+        {
+            $other
+        }
+    }};
+}
+
+/// Declares public methods that call the backend's method of the same name.
+macro_rules! forward {
+    ($($(#[$doc:meta])* fn $name:ident($this:ty $(, $argument:ident: $kind:ty)*) $(-> $result:ty)?;)*) => {
+        $(
+            $(#[$doc])*
+            #[inline]
+            pub fn $name(self: $this $(, $argument: $kind)*) $(-> $result)? {
+                by_platform!(self.backend.$name($($argument),*), {
+                    $(let _ = $argument;)*
+                    match self.backend {}
+                })
+            }
+        )*
+    };
+}
+
+impl Engine {
+    /// Creates an empty cluster that keeps its files under `folder`. The seed determines the run.
+    ///
+    /// Returns [`Error::WrongSystem`] unless [`Platform::supports_engine`] is true.
+    pub fn new(seed: u64, folder: &Path, bounds: Bounds) -> Result<Engine, Error> {
+        if !Platform::current().supports_engine() {
+            return Err(Error::WrongSystem);
+        }
+        let backend: Result<Backend, Error> = by_platform!(Backend::new(seed, folder, bounds), {
+            let _ = (seed, folder, bounds);
+            Err(Error::WrongSystem)
+        });
+        backend.map(|backend| Engine { backend, not_send: PhantomData })
+    }
+
+    /// Returns whether address space randomization can be turned off. Docker's default seccomp profile prevents that, and runs then
+    /// differ wherever a program's behavior depends on its addresses.
+    pub fn fixes_addresses() -> bool {
+        by_platform!(Backend::fixes_addresses(), false)
+    }
+
+    /// Runs `work` while no engine in this process is running. Use it to spawn a process of your own:
+    /// `Engine::between_runs(|| command.output())`. Otherwise the child briefly inherits the descriptors of engines on other threads,
+    /// which makes their runs nondeterministic.
+    pub fn between_runs<T>(work: impl FnOnce() -> T) -> T {
+        by_platform!(Backend::between_runs(work), work())
+    }
+
+    /// Runs `work`, which calls [`Engine::run`] repeatedly, and saves CPU time by keeping the thread set up between the calls. Results
+    /// do not change. `work` may read clocks, but must not spawn processes except through the engine.
+    pub fn in_a_row<T>(work: impl FnOnce() -> T) -> T {
+        by_platform!(Backend::in_a_row(work), work())
+    }
+
+    // Nodes and programs.
+    forward! {
+        /// Adds an idle node. Its directory is named after the machine.
+        fn add_node(&mut Engine, machine: Machine) -> Result<NodeId, Error>;
+        /// Starts a program in a node's directory. The next [`Engine::run`] returns its first events.
+        fn start(&mut Engine, node: NodeId, program: &Program) -> Result<(), Error>;
+        /// Runs the programs until all threads are blocked, and returns their events in order.
+        fn run(&mut Engine) -> Result<Vec<Event>, Error>;
+        /// Returns whether the program that was started on a node is still running.
+        fn is_running(&Engine, node: NodeId) -> bool;
+        /// Returns whether a node has lost power and not been restarted. Such a node does not respond to packets.
+        fn is_off(&Engine, node: NodeId) -> bool;
+        /// Returns the working directory in which a node's programs start.
+        fn folder(&Engine, node: NodeId) -> &Path;
+        /// Returns the file that receives a node's standard output and standard error. It exists once a program has started.
+        fn output(&Engine, node: NodeId) -> PathBuf;
+        /// Appends to the standard input of a node's program. Does nothing if the program has exited.
+        fn write_input(&mut Engine, node: NodeId, bytes: &[u8]);
+        /// Closes the standard input of a node's program.
+        fn end_input(&mut Engine, node: NodeId);
+    }
+
+    // Time.
+    forward! {
+        /// Sets the wall clock time at which the run begins, measured from the Unix epoch. The default is a day in November 2023.
+        /// Call it before starting any program. The date is an input to the run, like the seed.
+        fn set_date(&mut Engine, since_epoch: Duration);
+        /// Returns the virtual time since the cluster was created.
+        fn now(&Engine) -> Duration;
+        /// Returns when the earliest thread, timer or alarm is due. Only the network can cause an event before then.
+        fn next_timer(&Engine) -> Option<Duration>;
+        /// Advances virtual time and wakes the threads that are due. Time never moves backward.
+        fn advance_to(&mut Engine, time: Duration);
+    }
+
+    // The network.
+    forward! {
+        /// Opens a connection from `from` to a program that listens on `port`. For a connection between two programs, pass the address
+        /// from [`Event::Dials`], so that the engine can pair the two ends and apply backpressure.
+        fn dial(&mut Engine, node: NodeId, port: u16, from: SocketAddrV4) -> Result<End, Refusal>;
+        /// Completes a program's outgoing connection.
+        fn connected(&mut Engine, end: End) -> Result<(), Error>;
+        /// Fails a program's outgoing connection. Does nothing if the connection is already established.
+        fn refuse(&mut Engine, end: End, why: Refusal);
+        /// Delivers bytes to a program. A closed socket responds with [`Event::Reset`].
+        fn deliver(&mut Engine, end: End, bytes: &[u8]);
+        /// Returns whether the program's socket accepted the last delivery.
+        fn is_open(&Engine, end: End) -> bool;
+        /// Returns the number of [delivered](Engine::deliver) bytes that do not yet fit in the program's receive buffer.
+        fn unread_bytes(&Engine, end: End) -> usize;
+        /// Signals to a program that its peer has finished sending.
+        fn finish(&mut Engine, end: End);
+        /// Resets a connection, so that the program's next read or write fails. A pending connection is reset once it is accepted.
+        fn reset(&mut Engine, end: End) -> Result<(), Error>;
+        /// Ends a connection whose peer no longer responds. The program sees `ETIMEDOUT`.
+        fn expire(&mut Engine, end: End) -> Result<(), Error>;
+        /// Returns the timeouts that the program has set on a connection.
+        fn timeouts(&Engine, end: End) -> Timeouts;
+        /// Turns on backpressure: the program blocks once it has sent 4 MiB that the caller has not acknowledged with
+        /// [`Engine::passed_on`]. By default, only connections between two programs have backpressure.
+        fn pace(&mut Engine, end: End);
+        /// Acknowledges bytes that a program sent after [`Engine::pace`].
+        fn passed_on(&mut Engine, end: End, bytes: usize);
+        /// Delivers a datagram to a node. Returns `false` if no socket receives it, which the caller reports to the sender with
+        /// [`Engine::datagram_refused`]. A node without power drops the datagram silently, and the result is `true`.
+        fn deliver_datagram(&mut Engine, node: NodeId, from: SocketAddrV4, to: SocketAddrV4, bytes: &[u8]) -> bool;
+        /// Reports that a program's datagram was refused. If the socket is connected to that peer, its next call fails.
+        fn datagram_refused(&mut Engine, node: NodeId, from: SocketAddrV4, to: SocketAddrV4);
+    }
+
+    // Faults.
+    forward! {
+        /// Kills all processes of a node with `SIGKILL`. Its files are kept and its connections break.
+        fn kill(&mut Engine, node: NodeId) -> Result<(), Error>;
+        /// Pauses all processes of a node. Bytes still arrive and its clock keeps running.
+        fn pause(&mut Engine, node: NodeId);
+        /// Resumes a paused node.
+        fn resume(&mut Engine, node: NodeId);
+        /// Offsets a node's wall clock from the true time. A negative offset sets the clock back.
+        fn set_clock(&mut Engine, node: NodeId, ahead_ms: i64);
+        /// Schedules a node's threads in a random order seeded by `draw`, and delays some of them, as a kernel might. `None` restores
+        /// the default order.
+        fn interleave(&mut Engine, node: NodeId, draw: Option<u64>) -> Result<(), Error>;
+        /// Cuts a node's power without notifying its peers, and returns the number of bytes lost. Files and directories revert to their
+        /// last sync, plus `torn_permille` thousandths of the later changes, in whole sectors. In-memory file systems are emptied.
+        fn lose_power(&mut Engine, node: NodeId, torn_permille: u16) -> Result<u64, Error>;
+        /// Kills a node without notifying its peers, deletes all its files except `log`, and returns the number of bytes lost.
+        fn replace_disk(&mut Engine, node: NodeId) -> Result<u64, Error>;
+        /// Flips one bit, `at_permille` thousandths of the way through a node's files, not counting `log`. Returns `false` if the files
+        /// are empty.
+        fn flip_bit(&mut Engine, node: NodeId, at_permille: u16, bit: u8) -> Result<bool, Error>;
+        /// Sets the fault that affects a node's disk from now on.
+        fn trouble_disk(&mut Engine, node: NodeId, trouble: Trouble);
+        /// Makes all writes to a node's disk durable.
+        fn sync_disk(&mut Engine, node: NodeId);
+    }
+
+    // Statistics.
+    forward! {
+        /// Returns a digest of all [events](Event) so far and their times. Equal runs of one build have equal digests.
+        fn digest(&Engine) -> u64;
+        /// Returns whether a node's programs have run since the last call. If they have not, their output is unchanged too.
+        fn take_ran(&mut Engine, node: NodeId) -> bool;
+        /// Returns a node's disk activity since the last call.
+        fn take_disk_use(&mut Engine, node: NodeId) -> DiskUse;
+        /// Returns how often [`Engine::interleave`] has delayed a node's threads since the last call.
+        fn take_held_up(&mut Engine, node: NodeId) -> u64;
+        /// Returns a node's intercepted system calls since the last call, with their counts, most frequent first.
+        fn take_calls(&mut Engine, node: NodeId) -> Vec<(&'static str, u64)>;
+        /// Returns how often programs have set a timer or timeout to each multiple of 500 ms, up to 30 s. Such round values usually
+        /// come from a config file.
+        fn timers_set(&Engine) -> BTreeMap<Duration, u64>;
+        /// Returns the host files that programs have opened for reading, including their executables and libraries.
+        fn files_read(&Engine) -> Vec<PathBuf>;
+    }
+}
+
+/// Lets this crate's tests inspect the backend's state.
+#[cfg(all(test, target_os = "linux", target_arch = "x86_64"))]
+impl std::ops::Deref for Engine {
+    type Target = Backend;
+
+    fn deref(&self) -> &Backend {
+        &self.backend
+    }
+}
+
+#[cfg(all(test, target_os = "linux", target_arch = "x86_64"))]
+impl std::ops::DerefMut for Engine {
+    fn deref_mut(&mut self) -> &mut Backend {
+        &mut self.backend
+    }
+}
