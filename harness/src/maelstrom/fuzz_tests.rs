@@ -9,7 +9,7 @@ use super::message::{Message, fields};
 use super::options::Kind;
 use crate::fuzz;
 
-const WORDS: &[&str] = &["type", "msg_id", "in_reply_to", "id", "n1", "c1", "r", "append", "a", "error", "\u{1b}\n"];
+const STRINGS: &[&str] = &["type", "msg_id", "in_reply_to", "id", "n1", "c1", "r", "append", "a", "error", "\u{1b}\n"];
 
 /// Generates a request and a response of the matching type, with arbitrary contents.
 fn exchange() -> impl Strategy<Value = (Kind, Json, Json)> {
@@ -22,14 +22,14 @@ fn exchange() -> impl Strategy<Value = (Kind, Json, Json)> {
         (Kind::Kafka, json!({ "type": "poll", "offsets": { "a": 0 } }), "msgs"),
         (Kind::Kafka, json!({ "type": "list_committed_offsets" }), "offsets"),
     ];
-    (select(requests), fuzz::json(WORDS)).prop_map(|((workload, request, field), value)| {
+    (select(requests), fuzz::json(STRINGS)).prop_map(|((workload, request, field), value)| {
         let response = json!({ "type": format!("{}_ok", request["type"].as_str().unwrap()), field: value });
         (workload, request, response)
     })
 }
 
 fn line() -> impl Strategy<Value = Vec<u8>> {
-    let body = prop_oneof![fuzz::json(WORDS), exchange().prop_map(|(_, _, response)| response)];
+    let body = prop_oneof![fuzz::json(STRINGS), exchange().prop_map(|(_, _, response)| response)];
     let message = (select(&["n1", "c1", "lin-kv"][..]), body)
         .prop_map(|(dest, body)| json!({ "src": "n0", "dest": dest, "body": body }));
     fuzz::mutated(message.prop_map(|message| message.to_string().into_bytes()))
@@ -39,7 +39,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 1000, ..fuzz::config() })]
 
     #[test]
-    fn a_line_is_forwarded_unchanged_or_refused_in_printable_words(line in line()) {
+    fn a_line_is_forwarded_unchanged_or_refused_with_a_printable_message(line in line()) {
         match Message::read(&line) {
             Ok(message) => {
                 let forwarded = Message::read(&message.numbered(&line, 7)).unwrap();

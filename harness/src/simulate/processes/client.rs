@@ -188,7 +188,7 @@ impl Talker {
     /// The line that answers `op`.
     async fn ask(&self, running: &mut Running, node: &Arc<str>, op: &Op) -> Result<String, String> {
         self.programs.write_question(self.node, node, self.port, op);
-        // Output that nobody has read yet keeps counting, so that unsolicited lines cannot pile up.
+        // Unread output keeps counting, so that unsolicited lines cannot pile up.
         if running.lines.is_empty() && running.printed.is_empty() {
             self.programs.0.borrow_mut().nodes[self.node].stdout.bytes_since_request = 0;
         }

@@ -118,7 +118,7 @@ impl LogFile {
             if self.is_full() {
                 let max_mib = MOST_BYTES >> 20;
                 of_host(node, || {
-                    tracing::warn!("it logs more than {max_mib} MiB or {MAX_LINES} lines; the rest is left out")
+                    tracing::warn!("it logs more than {max_mib} MiB or {MAX_LINES} lines; the rest is omitted");
                 });
             } else {
                 of_host(node, || tracing::info!("{line}"));

@@ -20,9 +20,9 @@ fn assert_inert(name: &str, text: &str) {
 #[test]
 fn a_servers_text_is_inert_in_every_output() {
     let project = project("refuse", REQUESTS);
-    let said = ended(&mut project.command("")).said();
-    assert!(said.contains("vacuous") && said.contains("\\n::error::x"), "{said}");
-    assert_inert("run", &said);
+    let output = ended(&mut project.command("")).said();
+    assert!(output.contains("vacuous") && output.contains("\\n::error::x"), "{output}");
+    assert_inert("run", &output);
     for command in ["explain runs/latest --width 40", "replay runs/latest --format json"] {
         assert_inert(command, &ended(&mut project.netsplit(command)).said());
     }
@@ -36,11 +36,11 @@ fn a_servers_text_is_inert_in_every_output() {
 }
 
 #[test]
-fn the_last_words_of_a_server_that_does_not_start_are_inert() {
+fn the_log_of_a_server_that_does_not_start_is_inert() {
     let project = project("exit", REQUESTS);
-    let said = ended(&mut project.command("")).said();
-    assert!(said.contains("did not come up") && said.contains("warning::x"), "{said}");
-    assert_inert("run", &said);
+    let output = ended(&mut project.command("")).said();
+    assert!(output.contains("did not come up") && output.contains("warning::x"), "{output}");
+    assert_inert("run", &output);
     assert_inert("log.txt", &project.read("runs/latest/log.txt"));
 }
 
@@ -64,8 +64,8 @@ fn a_flood_from_a_client_program_is_a_setup_error() {
         ("many-lines", "printed more than 25000 lines in one second"),
     ] {
         let project = project("refuse", &format!("[client]\ncommand = '{HOSTILE} {mode}'\ndoes = ['registers']"));
-        let said = ended_with(70, &mut project.command("")).said();
-        assert!(said.contains(&format!("a client program {limit}")), "{said}");
+        let output = ended_with(70, &mut project.command("")).said();
+        assert!(output.contains(&format!("a client program {limit}")), "{output}");
     }
 }
 
