@@ -179,7 +179,12 @@ impl FileSystem {
 }
 
 fn copy_content(original: &Path, target: &Path) -> io::Result<File> {
-    let mut source = File::open(original)?;
+    let mut source = match File::open(original) {
+        Ok(source) => source,
+        // Another user's log file must not keep a server from starting, so the node gets an empty file in its place.
+        Err(error) if error.kind() == io::ErrorKind::PermissionDenied => return File::create_new(target),
+        Err(error) => return Err(error),
+    };
     let mut copy = File::create_new(target)?;
     if let Err(error) = io::copy(&mut source, &mut copy) {
         // A partial copy would hide the original.

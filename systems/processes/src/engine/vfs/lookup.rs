@@ -100,7 +100,11 @@ impl FileSystem {
     fn is_hidden(&self, logical: &Path, file_type: FileType, mount: &Mount) -> bool {
         let is_shared_memory =
             mount.kind == MountKind::Memory && !file_type.is_dir() && logical.parent() == Some(&mount.point);
-        file_type.is_socket() || file_type.is_fifo() || is_shared_memory || self.belongs_to_other_node(logical)
+        file_type.is_socket()
+            || file_type.is_fifo()
+            || is_shared_memory
+            || file_type.is_file() && is_lock_file(logical)
+            || self.belongs_to_other_node(logical)
     }
 
     fn belongs_to_other_node(&self, logical: &Path) -> bool {
@@ -148,6 +152,14 @@ impl FileSystem {
         }
         Ok(entries)
     }
+}
+
+/// Returns whether a file marks a running server of the host, such as `/run/postgresql/.s.PGSQL.5432.lock`. The same server on a node
+/// would refuse to start.
+fn is_lock_file(logical: &Path) -> bool {
+    let is = |levels_up: usize, directory: &str| logical.ancestors().nth(levels_up) == Some(Path::new(directory));
+    logical.extension().is_some_and(|extension| extension == "lock" || extension == "pid")
+        && (is(1, "/tmp") || is(1, "/run") || is(2, "/run"))
 }
 
 fn read_directory(path: &Path, layer: Layer) -> io::Result<BTreeMap<OsString, Listed>> {

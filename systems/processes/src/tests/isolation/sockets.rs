@@ -51,6 +51,14 @@ time.sleep(100)";
 }
 
 #[test]
+fn the_lock_file_of_a_server_on_the_host_does_not_exist() {
+    let Some(mut fixture) = Fixture::new() else { return };
+    let lock = tempfile::Builder::new().suffix(".lock").tempfile_in("/tmp").unwrap();
+    assert_eq!(fixture.run(0, &format!("attempt(write, '{}', '1', 'x')", lock.path().display())), "None\n");
+    assert_eq!(lock.as_file().metadata().unwrap().len(), 0);
+}
+
+#[test]
 fn an_automatic_address_is_deterministic_and_can_be_answered() {
     let Some(mut fixture) = Fixture::new() else { return };
     let script = "
