@@ -35,7 +35,7 @@ pub(crate) struct Translated {
 
 impl Translated {
     /// Lets the kernel run the call, without stopping again unless the arguments must be restored.
-    pub(crate) fn into_action(self) -> Action {
+    pub(crate) fn action(&self) -> Action {
         self.registers.map_or(Action::Kernel, |registers| Action::Then(registers, After::Restore))
     }
 }
@@ -43,7 +43,7 @@ impl Translated {
 impl Engine {
     /// Handles the calls that need nothing but the translation of their path.
     pub(crate) fn handle_path(&mut self, call: &Call) -> Result<Action, Fault> {
-        Ok(self.translate_paths(call)?.into_action())
+        Ok(self.translate_paths(call)?.action())
     }
 
     /// Handles `access` and its variants. Host files are writable, because a write goes to a private copy.
@@ -59,7 +59,7 @@ impl Engine {
             let translated_call = Call { args, ..*call };
             translated.registers = Some(translated_call.with(|args| args[mode] &= !(libc::W_OK as u64)));
         }
-        Ok(translated.into_action())
+        Ok(translated.action())
     }
 
     /// Returns the registers with which the kernel acts on the node's version of every file that the call names.
@@ -152,7 +152,7 @@ impl Engine {
         if let Some(program) = node.resolve_program_link(path) {
             return Ok(program);
         }
-        let start = if path[0] == b'/' { PathBuf::from("/") } else { self.start_directory(call, dirfd)? };
+        let start = if path[0] == b'/' { PathBuf::from("/") } else { start_directory(call, dirfd)? };
         let real_id = |number| self.real_thread(call.node, number).ok();
         let caller = Caller { pid: self.processes[&call.process].pid, tid: call.tid, real_id: &real_id };
         match self.listed_in_place_of(call.node, &start) {
@@ -162,16 +162,6 @@ impl Engine {
             }
             None => node.files.resolve(caller, &start, path, final_link),
         }
-    }
-
-    /// Returns the real path of the directory at which a relative path starts.
-    fn start_directory(&self, call: &Call, dirfd: i32) -> Result<PathBuf, Errno> {
-        let link = match dirfd {
-            AT_FDCWD => format!("/proc/{}/cwd", call.tid),
-            fd => format!("/proc/{}/fd/{fd}", call.tid),
-        };
-        let real = fs::read_link(&link).map_err(|_| Errno::EBADF)?;
-        if dirfd == AT_FDCWD || Path::new(&link).is_dir() { Ok(real) } else { Err(Errno::ENOTDIR) }
     }
 
     /// Returns the real path of the call's first path argument, for looking at the file after the call has run.
@@ -199,6 +189,13 @@ impl Engine {
         self.count_written(call, if exceeds_budget { u64::MAX } else { budget_bytes - copies.budget_bytes })?;
         Ok(prepared?)
     }
+}
+
+/// Returns the real path of the directory at which a relative path starts.
+fn start_directory(call: &Call, dirfd: i32) -> Result<PathBuf, Errno> {
+    let link = if dirfd == AT_FDCWD { format!("/proc/{}/cwd", call.tid).into() } else { descriptor_path(call, dirfd) };
+    let real = fs::read_link(&link).map_err(|_| Errno::EBADF)?;
+    if dirfd == AT_FDCWD || link.is_dir() { Ok(real) } else { Err(Errno::ENOTDIR) }
 }
 
 fn descriptor_path(call: &Call, fd: i32) -> PathBuf {

@@ -113,7 +113,7 @@ impl Engine {
     }
 
     /// Prepares for an `open` that creates the file at this real path, if any. Returns whether the file can be created.
-    pub(crate) fn will_create(&mut self, call: &Call, path: Option<&PathBuf>) -> bool {
+    pub(crate) fn will_create(&mut self, call: &Call, path: Option<&Path>) -> bool {
         let place = path.and_then(|path| self.place_of(call, path));
         let creates = place.is_some();
         self.node(call).disk.begun = place.map(Begun::Makes);

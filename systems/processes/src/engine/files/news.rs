@@ -19,7 +19,7 @@ impl Engine {
         {
             self.node(call).disk.watched.insert(found.ino());
         }
-        Ok(translated.into_action())
+        Ok(translated.action())
     }
 }
 

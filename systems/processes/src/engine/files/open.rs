@@ -4,7 +4,7 @@ use std::fs::{self, File};
 use std::io::{self, Write};
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::{FileExt, MetadataExt};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use nix::errno::Errno;
 use nix::libc;
@@ -70,7 +70,7 @@ impl Engine {
         let real = file.path();
         let creates = flags & libc::O_CREAT != 0 && file.file_type().is_none();
         let translated = self.rewrite_paths(call, arguments, [Some(file), None])?;
-        self.open_file(call, translated, real, flags, creates)
+        self.open_file(call, &translated, &real, flags, creates)
     }
 
     /// Opens the generated version of a system file or directory. Returns `None` if the path has no generated version.
@@ -113,24 +113,24 @@ impl Engine {
     fn open_file(
         &mut self,
         call: &Call,
-        translated: Translated,
-        real: PathBuf,
+        translated: &Translated,
+        real: &Path,
         flags: i32,
         creates: bool,
     ) -> Result<Action, Fault> {
         let registers = translated.registers.unwrap_or(call.entry);
         if self.node(call).disk.fifos.are_there
-            && let Some(action) = self.open_fifo(call, registers, real.clone(), flags)
+            && let Some(action) = self.open_fifo(call, registers, real.to_owned(), flags)
         {
             return Ok(action);
         }
-        let creates = self.will_create(call, creates.then_some(&real));
+        let creates = self.will_create(call, creates.then_some(real));
         if !creates && flags & libc::O_TRUNC == 0 && flags & libc::O_TMPFILE != libc::O_TMPFILE {
-            return Ok(translated.into_action());
+            return Ok(translated.action());
         }
         if !creates && flags & libc::O_TRUNC != 0 {
             let now = self.now;
-            self.node(call).disk.resizes(&real, 0, now)?;
+            self.node(call).disk.resizes(real, 0, now)?;
         }
         let opened = After::Follow(|engine, call, result| {
             engine.opened(call, result);

@@ -194,12 +194,12 @@ fn return_address(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, 
     if result < 0 {
         return Ok(result);
     }
-    let (memory, node) = (call.memory(), engine.node(call));
-    let note = node.clock.note(&[]);
+    let memory = call.memory();
+    let note = engine.node(call).clock.note(&[]);
     let length = (memory.half(note + NAME_LENGTH)? as usize).min(ADDRESS_BYTES);
     let mut address = memory.bytes(note + Header::BYTES, length)?;
     if let Some(name) = parse_name(&address) {
-        address = format_address(&node.unix_names.visible_name(name));
+        address = format_address(&engine.node(call).unix_names.visible_name(name));
     }
     if call.number == S::recvmsg {
         let outputs = memory.bytes(note + CONTROL_LENGTH, (Header::BYTES - CONTROL_LENGTH) as usize)?;

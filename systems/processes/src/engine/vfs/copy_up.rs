@@ -91,7 +91,7 @@ impl FileSystem {
         if !entry.exists_in(Layer::Host) {
             return Ok(false);
         }
-        let copied = match access {
+        let result = match access {
             Access::Write | Access::Unlink if file_type.is_dir() => return Err(Errno::EISDIR),
             Access::Write if file_type.is_symlink() => return Err(Errno::ELOOP),
             Access::RemoveDirectory if !file_type.is_dir() => return Err(Errno::ENOTDIR),
@@ -106,7 +106,7 @@ impl FileSystem {
             Access::Write | Access::Watch => return Ok(false),
             _ => Err(Errno::EPERM),
         };
-        copied.map(|()| true)
+        result.map(|()| true)
     }
 
     /// Returns whether a directory must stay in place because it is or contains a mount point, the project or the cluster.

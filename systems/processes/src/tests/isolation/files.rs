@@ -159,7 +159,7 @@ print(ctypes.CDLL(None).getauxval(31))
         life
     });
     assert_eq!(lives[0], lives[1]);
-    let expected =
-        format!("{0}/main {0} ['count', 'main', 'new', 'shell'] found found\n{0}/shell\n", PROJECT_DIRECTORY);
+    let here = PROJECT_DIRECTORY;
+    let expected = format!("{here}/main {here} ['count', 'main', 'new', 'shell'] found found\n{here}/shell\n");
     assert!(lives[0].printed.starts_with(&expected) && lives[0].printed.contains("./count 1000"), "{:?}", lives[0]);
 }
