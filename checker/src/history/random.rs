@@ -25,10 +25,14 @@ impl SplitMix {
     }
 }
 
+/// One read in this many returns a value that was never written.
+pub(crate) const UNWRITTEN_ONE_IN: u64 = 40;
+
 /// Up to seven operations of up to three processes on up to two keys, every value written once, some by creations. Reads,
-/// compare-and-sets and refusals show something written or nil, so that both verdicts are common.
+/// compare-and-sets and refusals show something written or nil, so that both verdicts are common. A few show an unwritten value.
 pub(crate) fn registers(seed: u64) -> History {
     let mut random = SplitMix(seed);
+    let mut corruption = SplitMix(!seed);
     let (processes, keys, count) = (1 + random.below(3), 1 + random.below(2), 1 + random.below(7));
     let with_cas = random.below(2) == 0;
     // whether each operation writes, and on which key, is drawn first: reads may show what is written only later
@@ -44,6 +48,7 @@ pub(crate) fn registers(seed: u64) -> History {
             0 => "nil".to_owned(),
             nth => format!("{}", written[usize::try_from(nth - 1).unwrap()]),
         };
+        let shown = if corruption.below(UNWRITTEN_ONE_IN) == 0 { "99".to_owned() } else { shown };
         let life = usize::try_from(random.below(processes)).unwrap();
         let process = clients[life];
         let (f, given, answer) = match kind {

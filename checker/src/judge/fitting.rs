@@ -40,13 +40,15 @@ const OPERATIONS: &[(&str, &[&str])] = &[
 ];
 
 /// What others call operations, and what models do.
-const ALIASES: [(&str, &str); 19] = [
+const ALIASES: [(&str, &str); 21] = [
     ("get", "read"),
     ("load", "read"),
     ("put", "write"),
     ("set", "write"),
     ("store", "write"),
     ("update", "write"),
+    ("del", "delete"),
+    ("remove", "delete"),
     ("compare-and-set", "cas"),
     ("compare-and-swap", "cas"),
     ("compareandset", "cas"),
@@ -82,6 +84,11 @@ fn named(model: &[&str], f: &str) -> Option<&'static str> {
 /// The history with the names that `model` has for operations.
 pub(crate) fn renamed<'h>(model: &str, history: &'h History) -> Cow<'h, History> {
     let Some(operations) = operations(model) else { return Cow::Borrowed(history) };
+    let history = without_aliases(operations, history);
+    if operations == REGISTER { super::deletes::resolve(history) } else { history }
+}
+
+fn without_aliases<'h>(operations: &[&str], history: &'h History) -> Cow<'h, History> {
     let is_other = |f: &str| !operations.contains(&f) && named(operations, f).is_some();
     if !clients(history).any(|event| is_other(&event.f)) {
         return Cow::Borrowed(history);

@@ -2,6 +2,7 @@
 
 pub mod clocks;
 pub mod compact;
+mod deletes;
 pub mod fitting;
 mod registry;
 mod remarks;
@@ -20,7 +21,8 @@ use crate::registers::sequential::Sequential;
 use crate::registers::session::{Guarantee, Session};
 use crate::txn::bank::Bank;
 use crate::txn::plain_sessions::PlainSessions;
-use crate::txn::{self, Model, predicates};
+use crate::txn::register_levels::{levels_assuming, with_initial_as_nil};
+use crate::txn::{self, Model, Unwritten, predicates};
 use crate::verdict::caught;
 use crate::{Actor, Cause, Checker, Event, History, Kind, Value, Verdict};
 
@@ -109,8 +111,7 @@ pub fn judge(model: &str, init: Option<&str>, history: &History, options: Option
     }
     // objects by keys all begin alike
     let init = init.map(|init| init.trim().trim_end_matches("per key").trim());
-    if let Some(judgement) = transactions(model, history) {
-        nothing(model, init)?;
+    if let Some(judgement) = transactions_from(model, init, history)? {
         return Ok(judgement);
     }
     if let Some((model, level)) = model.split_once('/').filter(|(model, _)| !levels(model).is_empty()) {
@@ -303,7 +304,24 @@ fn claimed(model: &str) -> (&str, Option<&str>, Option<Model>) {
     (kind, level, level.map_or(Some(Model::StrictSerializable), Model::named))
 }
 
-fn transactions(model: &str, history: &History) -> Option<Judgement> {
+/// Checks transactions whose keys start at `init`. Returns `None` if `model` is not a transactional model.
+fn transactions_from(model: &str, init: Option<&str>, history: &History) -> Result<Option<Judgement>, UnknownModel> {
+    let (kind, _, claim) = claimed(model);
+    if kind == "rw-register" && claim.is_some() && nothing(model, init).is_err() {
+        let history = with_initial_as_nil(history, &linearizable::initial(model, init)?);
+        return Ok(transactions(model, Unwritten::Garbage, &history));
+    }
+    let judgement = transactions(model, unwritten_values(model, init), history);
+    judgement.map(|judgement| nothing(model, init).map(|()| judgement)).transpose()
+}
+
+/// Decides how to treat values that were read but never written. They may be initial values only for a bare `rw-register` without
+/// `init`, which checks a history as Elle does.
+fn unwritten_values(model: &str, init: Option<&str>) -> Unwritten {
+    if model == "rw-register" && init.is_none_or(str::is_empty) { Unwritten::Initial } else { Unwritten::Garbage }
+}
+
+fn transactions(model: &str, unwritten: Unwritten, history: &History) -> Option<Judgement> {
     let all = |verdict: &dyn Fn(Model) -> Verdict| -> BTreeMap<&'static str, Verdict> {
         Model::ALL.iter().map(|m| (m.name(), verdict(*m))).collect()
     };
@@ -318,8 +336,8 @@ fn transactions(model: &str, history: &History) -> Option<Judgement> {
         "rw-register" => {
             let items = predicates::by_items(history);
             let decide = |named: bool| match &items {
-                None => txn::register_levels(history, named),
-                Some(Ok(items)) => predicates::levels(items, |history| txn::register_levels(history, named)),
+                None => levels_assuming(history, named, unwritten),
+                Some(Ok(items)) => predicates::levels(items, |history| levels_assuming(history, named, unwritten)),
                 Some(Err(why)) => predicates::undecided(why),
             };
             let levels = decide(level.is_some());

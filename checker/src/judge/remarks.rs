@@ -1,7 +1,9 @@
 //! What is assumed of a history before it is judged, for whoever reads the verdict.
 
-use super::{fitting, initial, takes_keys_apart};
+use super::{fitting, initial, takes_keys_apart, unwritten_values};
 use crate::history::compact::{Compact, NIL};
+use crate::txn::Unwritten;
+use crate::txn::register_levels::assumed_initial_value;
 use crate::{Event, History, Kind, Value};
 
 /// What is assumed of `history` when it is judged as one of `model` that begins with `init`, in words.
@@ -14,6 +16,17 @@ pub fn remarks(model: &str, init: Option<&str>, history: &History) -> Vec<String
     if model == "causal" {
         let how = "`causal` is causal consistency with convergence; causal memory is `causal-memory`";
         remarks.push(how.to_owned());
+    }
+    if unwritten_values(model, init) == Unwritten::Initial
+        && let Some((key, value)) = assumed_initial_value(history)
+    {
+        remarks.push(format!(
+            "{value} was read from {key} but never written, so it is assumed to be the initial value; use `--init nil` if all keys \
+             start empty"
+        ));
+    }
+    if let Some(value) = initial(init).ok().filter(|value| !value.is_nil() && model.starts_with("rw-register")) {
+        remarks.push(format!("the initial value {value} is shown as nil"));
     }
     if ignores_nil(model, init) {
         remarks.extend(nil_reads(history));

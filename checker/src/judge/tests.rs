@@ -137,6 +137,56 @@ fn a_value_that_nobody_wrote_may_be_the_first_of_a_published_history() {
 }
 
 #[test]
+fn registers_in_transactions_start_with_the_stated_initial_value() {
+    let is_invalid = |model: &str, init, text: &str| {
+        judge(model, init, &draw(text), Options::default()).expect("a known model").verdict.is_invalid()
+    };
+    let read = "0 invoke txn [[r x nil]]\n0 ok txn [[r x 7]]\n";
+    assert!(is_invalid("rw-register", Some("nil"), read));
+    assert!(remarks("rw-register", None, &draw(read))[0].contains("assumed to be the initial value"));
+    for level in levels("rw-register") {
+        let model = format!("rw-register/{level}");
+        assert!(is_invalid(&model, None, read) && is_invalid(&model, Some("0"), read), "{model}");
+        assert!(!is_invalid(&model, Some("7"), read), "{model}");
+    }
+    let stale = format!("0 invoke txn [[w x 1]]\n0 ok txn [[w x 1]]\n{read}");
+    assert!(is_invalid("rw-register", Some("7"), &stale));
+}
+
+#[test]
+fn no_model_accepts_a_value_that_was_never_written() {
+    let registers = names().filter(|name| fitting::operations(name).is_some_and(|known| known.contains(&"cas")));
+    let registers: Vec<&str> = registers.filter(|name| *name != "independent-register").collect();
+    let sessions: Vec<&str> = names().filter(|name| name.starts_with("rw-register(session)")).collect();
+    let mut accepted = Vec::new();
+    for (models, write, read, response) in [
+        (&registers[..], "write 1", "read nil", "read SEEN"),
+        (&["independent-register"], "write [k 1]", "read [k nil]", "read [k SEEN]"),
+        (&["set", "set-full", "set-lin"], "add 1", "read nil", "read [1 SEEN]"),
+        (&["causal-reverse", "comments"], "write 1", "read nil", "read [1 SEEN]"),
+        (&["counter", "counter-lin", "pn-counter(final reads)"], "add 1", "read nil", "read SEEN"),
+        (
+            &["total-queue", "fifo-queue", "unordered-queue", "unordered-queue(naive)"],
+            "enqueue 1",
+            "dequeue nil",
+            "dequeue SEEN",
+        ),
+        (&["stack"], "push 1", "pop nil", "pop SEEN"),
+        (&["multi-register"], "txn [[write x 1]]", "txn [[read x nil]]", "txn [[read x SEEN]]"),
+        (&sessions, "txn [[w x 1]]", "txn [[r x nil]]", "txn [[r x SEEN]]"),
+        (&["long-fork"], "write [[w 0 1]]", "read [[r 0 nil] [r 1 nil]]", "read [[r 0 1] [r 1 SEEN]]"),
+    ] {
+        let response = response.replace("SEEN", "99");
+        let history = draw(&format!("0 invoke {write}\n0 ok {write}\n1 invoke {read}\n1 ok {response}"));
+        for model in models {
+            let verdict = judge(model, None, &history, Options::default()).expect("a known model").verdict;
+            accepted.extend((!verdict.is_invalid()).then(|| format!("{model}: {verdict:?}")));
+        }
+    }
+    assert!(accepted.is_empty(), "{accepted:#?}");
+}
+
+#[test]
 fn an_initial_value_is_honoured_or_refused() {
     for model in names() {
         let refused = matches!(knows(model, Some("{")), Err(Unjudged::Model(UnknownModel::Initial { .. })));

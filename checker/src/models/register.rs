@@ -147,6 +147,9 @@ impl RegisterSpec {
     }
 }
 
+/// The name of a delete that also succeeds on an empty register.
+pub(crate) const CLEAR: &str = "clear";
+
 const KNOWN: &str = "read, write, cas, claim, create, delete";
 
 impl Specification for RegisterSpec {
@@ -188,6 +191,7 @@ impl Specification for RegisterSpec {
             "claim" => RegisterOp::Claim(given.clone()),
             "create" => RegisterOp::Create(given.clone()),
             "delete" => RegisterOp::Delete,
+            CLEAR => RegisterOp::Write(Value::Nil),
             _ => return Err(Undecodable::unknown(operation, KNOWN)),
         };
         let ret = match (answer, refusal) {
@@ -205,11 +209,11 @@ impl Specification for RegisterSpec {
     fn say(&self, op: &RegisterOp, ret: Option<&RegisterRet>) -> String {
         let asked = match op {
             RegisterOp::Read => "read".to_owned(),
+            RegisterOp::Delete | RegisterOp::Write(Value::Nil) => "delete".to_owned(),
             RegisterOp::Write(new) => format!("write {new}"),
             RegisterOp::Cas(old, new) => format!("compare-and-set from {old} to {new}"),
             RegisterOp::Claim(new) => format!("claim {new}"),
             RegisterOp::Create(new) => format!("create {new}"),
-            RegisterOp::Delete => "delete".to_owned(),
         };
         match ret {
             Some(RegisterRet::Done) => asked,

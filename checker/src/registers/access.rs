@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::history::Unpaired;
-use crate::models::register::{Register, RegisterOp, RegisterRet, RegisterSpec};
+use crate::models::register::{CLEAR, Register, RegisterOp, RegisterRet, RegisterSpec};
 use crate::models::{Model, NilReads, Specification, Undecodable};
 use crate::{Cause, History, Operation, Outcome, Value, Verdict};
 
@@ -57,7 +57,7 @@ pub(crate) fn accesses<'h>(history: &'h History, initial: &Value) -> Result<Vec<
     let mut all = Vec::new();
     let (mut open, mut incarnations) = (BTreeMap::new(), 0);
     let operations = history.operations()?;
-    if operations.iter().any(|operation| operation.f() == "delete") {
+    if operations.iter().any(|operation| matches!(operation.f(), "delete" | CLEAR)) {
         specification.nil_reads = NilReads::Absent;
     }
     for operation in operations.iter().filter(|operation| operation.outcome() != Outcome::Fail) {

@@ -64,6 +64,18 @@ impl Writes<'_> {
             ..Evidence::default()
         })
     }
+
+    /// Finds a value in `seen` that no operation tried to write.
+    fn unwritten(&self, at: u64, seen: &[Value]) -> Option<Evidence> {
+        let value = seen.iter().find(|value| !self.begun.contains_key(value))?;
+        Some(Evidence {
+            anomaly: "garbage-read".to_owned(),
+            summary: format!("#{at} read {value}, which was never written"),
+            operations: vec![at],
+            culprit: Some(at),
+            ..Evidence::default()
+        })
+    }
 }
 
 impl Checker for CausalReverse {
@@ -74,9 +86,12 @@ impl Checker for CausalReverse {
     fn check(&self, history: &History) -> Verdict {
         let (writes, reads) = writes_and_reads(history);
         let (mut all, mut unreadable) = (Vec::new(), None);
+        // A fragment of a history may lack the write of a value.
+        let is_complete = !writes.begun.is_empty() && history.operations().is_ok();
+        let unwritten = |at, seen| writes.unwritten(at, seen).filter(|_| is_complete);
         for (at, answer) in &reads {
             match answer.as_list() {
-                Some(seen) => all.extend(writes.contradiction(*at, seen)),
+                Some(seen) => all.extend(writes.contradiction(*at, seen).or_else(|| unwritten(*at, seen))),
                 None => drop(unreadable.get_or_insert_with(|| format!("#{at} answers {answer}, which is no list"))),
             }
         }

@@ -4,9 +4,9 @@
 //! before it. Two reads, each ahead of the other on some key, fit no order of the writes (parallel snapshot isolation
 //! allows them, snapshot isolation does not; Sovran et al., SOSP 2011).
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use crate::{Cause, Checker, Evidence, History, Kind, Value, Verdict};
+use crate::{Cause, Checker, Evidence, History, Kind, Operation, Value, Verdict};
 
 /// The checker: `read` (or `txn`) answers a list of `[r key value]`; other events are not looked at.
 #[derive(Clone, Copy, Debug, Default)]
@@ -67,12 +67,41 @@ impl Checker for LongFork {
                 Err(bound) => undecided = undecided.or(Some(bound)),
             }
         }
+        if all.is_empty() {
+            all.extend(unwritten(&operations, &groups));
+        }
         match (all.is_empty(), undecided) {
             (false, _) => Verdict::Invalid(all),
             (true, Some(cause)) => Verdict::Unknown(cause),
             (true, None) => Verdict::VALID,
         }
     }
+}
+
+/// Finds a read of a value that no operation tried to write. A fragment that records no writes is not checked.
+fn unwritten(operations: &[Operation<'_>], groups: &Groups<'_>) -> Option<Evidence> {
+    let steps = operations.iter().flat_map(|operation| operation.invocation.value.as_list().unwrap_or_default());
+    let written: BTreeSet<(&Value, &Value)> = steps
+        .filter_map(|step| match step.as_list()? {
+            [kind, key, value] if kind.as_text() == Some("w") => Some((key, value)),
+            _ => None,
+        })
+        .collect();
+    if written.is_empty() {
+        return None;
+    }
+    let mut reads = groups.iter().flat_map(|(keys, reads)| reads.iter().map(move |(values, at)| (keys, values, *at)));
+    reads.find_map(|(keys, values, at)| {
+        let (key, value) =
+            keys.iter().zip(values).find(|(key, value)| !value.is_nil() && !written.contains(&(**key, **value)))?;
+        Some(Evidence {
+            anomaly: "garbage-read".to_owned(),
+            summary: format!("#{at} read {value} from {key}, which was never written"),
+            operations: vec![at],
+            culprit: Some(at),
+            ..Evidence::default()
+        })
+    })
 }
 
 /// The first fork between reads of different keys that have two in common. An `Err` if these are too many to compare.

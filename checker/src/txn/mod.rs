@@ -39,7 +39,7 @@ pub(crate) mod predicates;
 #[cfg(test)]
 mod predicates_oracle_tests;
 mod register;
-mod register_levels;
+pub(crate) mod register_levels;
 mod relation;
 mod rows;
 mod session;

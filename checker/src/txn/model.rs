@@ -208,14 +208,13 @@ impl Model {
 
     fn forbids_itself(self, anomaly: Anomaly) -> bool {
         match anomaly {
-            Anomaly::DuplicateElements | Anomaly::CyclicVersions => self == Model::ReadUncommitted,
+            Anomaly::DuplicateElements | Anomaly::CyclicVersions | Anomaly::GarbageRead => {
+                self == Model::ReadUncommitted
+            }
             // an order that does not fit was read from a state that was never committed
-            Anomaly::DirtyUpdate
-            | Anomaly::GarbageRead
-            | Anomaly::G1a
-            | Anomaly::G1b
-            | Anomaly::IncompatibleOrder
-            | Anomaly::FutureRead => self == Model::ReadCommitted,
+            Anomaly::DirtyUpdate | Anomaly::G1a | Anomaly::G1b | Anomaly::IncompatibleOrder | Anomaly::FutureRead => {
+                self == Model::ReadCommitted
+            }
             Anomaly::Internal => matches!(self, Model::ReadAtomic | Model::Serializable),
             Anomaly::FracturedRead => matches!(self, Model::ReadAtomic | Model::ConsistentView | Model::RepeatableRead),
             Anomaly::UpdateCycle => self == Model::UpdateSerializable,

@@ -113,7 +113,38 @@ fn draw(seed: u64, sort: Sort) -> Vec<Txn> {
     let mops = (0..KEYS).map(|key| Mop::Read(key, last[key].clone())).collect();
     txns.push(Txn { process: processes as u64, mops, invoked_at: clock + 1, completed_at: clock + 2 });
     txns.sort_by_key(|txn| txn.invoked_at);
+    for mop in txns.iter_mut().flat_map(|txn| &mut txn.mops) {
+        if let Mop::Read(_, seen) = mop
+            && random.below(random::UNWRITTEN_ONE_IN) == 0
+        {
+            seen.push(UNWRITTEN);
+        }
+    }
     txns
+}
+
+/// A value that no transaction writes.
+const UNWRITTEN: i64 = 99;
+
+fn reads_unwritten_value(txns: &[Txn]) -> bool {
+    txns.iter().flat_map(|txn| &txn.mops).any(|mop| matches!(mop, Mop::Read(_, seen) if seen.contains(&UNWRITTEN)))
+}
+
+#[test]
+fn a_read_of_an_unwritten_value_violates_every_named_level() {
+    for (name, sort) in [("list-append", Sort::Lists), ("rw-register", Sort::Registers)] {
+        let corrupted = seeds().map(|seed| draw(seed, sort)).filter(|txns| reads_unwritten_value(txns));
+        let corrupted: Vec<Vec<Txn>> = corrupted.take(100).collect();
+        assert!(!corrupted.is_empty());
+        for txns in corrupted {
+            let (model, options) = (format!("{name}/read-uncommitted"), crate::models::Options::default());
+            let judged = crate::judge::judge(&model, None, &history(&txns, sort), options).unwrap();
+            assert_eq!(judged.levels.len(), Model::ALL.len());
+            for (level, verdict) in judged.levels {
+                assert!(verdict.is_invalid(), "{name}/{level}: {verdict:?}\n{txns:#?}");
+            }
+        }
+    }
 }
 
 fn history(txns: &[Txn], sort: Sort) -> History {
@@ -382,7 +413,7 @@ fn levels_of_sessions_are_decided_as_by_trying_every_order() {
                     let (start, progress) = (State::default(), Progress::default());
                     is_snapshot_isolated(&txns, Sort::Registers, Keeps::Sessions, &start, progress)
                 }
-                _ => is_allowed(&txns, level, &mut Vec::new()),
+                _ => !reads_unwritten_value(&txns) && is_allowed(&txns, level, &mut Vec::new()),
             };
             held[at][usize::from(holds)] += 1;
             let verdict = &found[&level];

@@ -111,10 +111,7 @@ pub fn analyze(history: &History, assumptions: Assumptions) -> Analysis {
     };
     analysis.vacuous = !txns.any_read();
     let writes = Writes::of(&txns);
-    let held = match assumptions.unwritten {
-        Unwritten::Garbage => BTreeMap::new(),
-        Unwritten::Initial => writes.held_before(&txns),
-    };
+    let held = writes.initial_values(&txns, assumptions.unwritten);
     internal(&txns, &mut analysis);
     writes.reads(&txns, &held, &mut analysis);
     super::lost::updates(&txns, &mut analysis, |mop| mop.value);
@@ -201,7 +198,10 @@ impl<'h> Writes<'h> {
     }
 
     /// What each key held before the history: the only value read from it that nobody wrote, unless it was found empty.
-    pub(crate) fn held_before(&self, txns: &Txns<'h>) -> BTreeMap<u32, &'h Value> {
+    pub(crate) fn initial_values(&self, txns: &Txns<'h>, unwritten: Unwritten) -> BTreeMap<u32, &'h Value> {
+        if unwritten == Unwritten::Garbage {
+            return BTreeMap::new();
+        }
         let mut strange: BTreeMap<u32, BTreeSet<&Value>> = BTreeMap::new();
         for mop in txns.fates().flat_map(|(txn, _)| txns.mops(txn)).filter(|mop| !mop.write) {
             if self.writer(mop.key, mop.value).is_none() {

@@ -11,22 +11,31 @@ use super::model::Model;
 use super::observed::Observed;
 use super::parts::Decided;
 use super::register::{Assumptions, Unwritten, Writes, analyze};
-use crate::{Cause, History, Verdict};
+use crate::{Cause, History, Value, Verdict};
 
 /// Decides every level. If one is `named`, each is judged by no more than it implies itself of each key, and is valid only where
 /// that is proven; else what contradicts nothing that can be inferred counts as published: as valid, where no search decides.
+///
+/// With a named level, every key starts empty and a read of a value that was never written violates all levels. Without one, such a
+/// value may be the key's initial value (see [`Unwritten::Initial`]).
 pub fn levels(history: &History, named: bool) -> BTreeMap<Model, Verdict> {
+    levels_assuming(history, named, if named { Unwritten::Garbage } else { Unwritten::Initial })
+}
+
+/// Like [`levels`], with an explicit rule for values that were read but never written.
+pub(crate) fn levels_assuming(history: &History, named: bool, unwritten: Unwritten) -> BTreeMap<Model, Verdict> {
+    let published = Assumptions { unwritten, ..Assumptions::PUBLISHED };
     let exact = Exact::of(history);
     let is_searched = |model| named || model != Model::MonotonicAtomicView;
     let search = |model| exact.as_ref().filter(|_| is_searched(model))?.decide(model);
     let is_open = |inferred: &Verdict| *inferred == Verdict::VALID || matches!(inferred, Verdict::Unknown(_));
     // these assumptions are what the strongest level implies; where it is proven, no weaker one is searched for
-    let mut known = vec![(Assumptions::PUBLISHED, analyze(history, Assumptions::PUBLISHED))];
+    let mut known = vec![(published, analyze(history, published))];
     let strongest = is_open(&known[0].1.verdict(Model::StrictSerializable)).then(|| search(Model::StrictSerializable));
     if strongest == Some(Some(Verdict::VALID)) {
         return Model::ALL.iter().map(|model| (*model, Verdict::VALID)).collect();
     }
-    let defined = if named { by_definition(history) } else { Decided::new() };
+    let defined = if named { by_definition(history, unwritten) } else { Decided::new() };
     let mut levels: BTreeMap<Model, Verdict> = BTreeMap::new();
     // Each comes after all that it implies.
     for model in Model::ALL.iter().rev().copied() {
@@ -34,8 +43,8 @@ pub fn levels(history: &History, named: bool) -> BTreeMap<Model, Verdict> {
             levels.insert(model, verdict.clone());
             continue;
         }
-        let implied = Assumptions { unwritten: Unwritten::Initial, ..Assumptions::implied_by(model) };
-        let assumed = if named { implied } else { Assumptions::PUBLISHED };
+        let implied = Assumptions { unwritten, ..Assumptions::implied_by(model) };
+        let assumed = if named { implied } else { published };
         let place = known.iter().position(|(by, _)| *by == assumed).unwrap_or_else(|| {
             known.push((assumed, analyze(history, assumed)));
             known.len() - 1
@@ -61,8 +70,7 @@ pub fn levels(history: &History, named: bool) -> BTreeMap<Model, Verdict> {
         }
     }
     // publishers infer levels from cycles, which show no fractured read
-    let read_atomic =
-        || known.iter().any(|(by, known)| *by == Assumptions::PUBLISHED && known.not.contains(&Model::ReadAtomic));
+    let read_atomic = || known.iter().any(|(by, known)| *by == published && known.not.contains(&Model::ReadAtomic));
     if !named
         && levels[&Model::ReadAtomic].is_invalid()
         && !levels[&Model::ReadCommitted].is_invalid()
@@ -83,13 +91,13 @@ fn open(model: Model) -> Verdict {
 
 /// The levels that their definitions decide: all, if there are few orders of versions; else those that a likely one satisfies,
 /// and those that no order can save.
-fn by_definition(history: &History) -> Decided {
+fn by_definition(history: &History, unwritten: Unwritten) -> Decided {
     let Ok(txns) = Txns::decode(history, "w") else { return Decided::new() };
     let writes = Writes::of(&txns);
     if !txns.any_read() || !writes.written_twice(&txns).is_empty() {
         return Decided::new();
     }
-    let Some(observed) = Observed::of_registers(&txns, &writes, &writes.held_before(&txns)) else {
+    let Some(observed) = Observed::of_registers(&txns, &writes, &writes.initial_values(&txns, unwritten)) else {
         return Decided::new();
     };
     if let Some(decided) = observed.decide_whole(&txns) {
@@ -138,4 +146,26 @@ fn commits(txns: &Txns, observed: &Observed, end: fn(&Txns, usize) -> usize) -> 
     }
     debug_assert!(txns.fates().all(|(txn, fate)| fate != Fate::Aborted || !observed.present[txn as usize]));
     (order.len() == present.len()).then_some(order)
+}
+
+/// Returns a key and a value that [`Unwritten::Initial`] takes for the key's initial value, if there is one.
+pub(crate) fn assumed_initial_value(history: &History) -> Option<(&Value, &Value)> {
+    let txns = Txns::decode(history, "w").ok()?;
+    let (key, value) = Writes::of(&txns).initial_values(&txns, Unwritten::Initial).pop_first()?;
+    Some((txns.keys[key as usize], value))
+}
+
+/// Replaces `initial` with nil in every step, because the analysis represents the initial version of each key as nil.
+pub(crate) fn with_initial_as_nil(history: &History, initial: &Value) -> History {
+    let replace = |step: &Value| match step.as_list() {
+        Some([f, key, value]) if value == initial => Value::list([f.clone(), key.clone(), Value::Nil]),
+        _ => step.clone(),
+    };
+    let mut history = history.clone();
+    for event in &mut history.events {
+        if let Some(steps) = event.value.as_list() {
+            event.value = Value::list(steps.iter().map(replace));
+        }
+    }
+    history
 }
