@@ -3,16 +3,113 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use super::responses::{self, Response};
 use crate::{Actor, Event, Kind, Value};
 
 /// Operations whose value is what they are given.
 const GIVEN: [&str; 11] =
     ["write", "cas", "add", "inc", "increment", "enqueue", "push", "put", "append", "set", "broadcast"];
 
+/// Returns whether `f` is an operation that stores its argument.
+pub(super) fn is_write(f: &str) -> bool {
+    GIVEN.contains(&f) || is_unconditional_write(f) || matches!(f, "claim" | "create" | "insert")
+}
+
+/// Returns whether `f` replaces a register's value regardless of its state.
+pub(super) fn is_unconditional_write(f: &str) -> bool {
+    matches!(f, "write" | "put" | "set" | "store" | "update")
+}
+
+/// Returns whether `f` deletes a key.
+pub(super) fn is_delete(f: &str) -> bool {
+    matches!(f, "delete" | "del" | "remove")
+}
+
+/// Returns the positions of the invocation and the completion of each `ok` write or delete that returned something other than its
+/// argument.
+fn with_responses(events: &[Event]) -> Vec<(usize, usize)> {
+    let (mut open, mut found) = (BTreeMap::new(), Vec::new());
+    for (at, event) in events.iter().enumerate().filter(|(_, event)| is_write(&event.f) || is_delete(&event.f)) {
+        let Some(process) = event.client() else { continue };
+        if event.kind == Kind::Invoke {
+            open.insert(process, at);
+        } else if let Some(invoked) = open.remove(&process).filter(|_| event.kind == Kind::Ok) {
+            let response = &event.value;
+            if !response.is_nil() && *response != events[invoked].value && response.as_refused().is_none() {
+                found.push((invoked, at));
+            }
+        }
+    }
+    found
+}
+
+/// Turns writes and deletes that returned an error into `info`, and normalizes the results of deletes: `true` if the key existed, and a
+/// refusal if it was absent. Returns a warning if an outcome changed.
+fn interpret_responses(events: &mut [Event]) -> Option<String> {
+    let pairs = with_responses(events);
+    if pairs.is_empty() {
+        return None;
+    }
+    let writes = |kind: Kind| events.iter().filter(move |event| event.kind == kind && is_write(&event.f));
+    // Some stores return the previous value, which can be any text.
+    let written: BTreeSet<Value> = writes(Kind::Invoke).map(|event| event.value.clone()).collect();
+    // A response that every write returns is the store's acknowledgment.
+    let usual = writes(Kind::Ok).next().map(|event| event.value.clone());
+    let usual = usual.filter(|usual| writes(Kind::Ok).all(|event| event.value == *usual));
+    // If writes return `true` or an exit code, so do deletes, and their results say nothing about the key.
+    let is_generic = |response: &Value| {
+        let mut of_writes = pairs.iter().map(|(_, at)| &events[*at]).filter(|event| is_unconditional_write(&event.f));
+        of_writes.any(|event| event.value == *response)
+    };
+    let (has_flags, has_exit_codes) = (is_generic(&Value::Bool(true)), is_generic(&Value::Int(0)));
+    let mut first = None;
+    for (invoked, at) in pairs {
+        let (given, event) = (events[invoked].value.clone(), &mut events[at]);
+        let response = &event.value;
+        let mut is_doubtful = match responses::classify(response) {
+            Response::Success => &*event.f == "cas" && *response == Value::Int(0),
+            Response::Error => !(&*event.f == "cas" && *response == Value::Bool(false)),
+            // An append may return the whole string.
+            Response::Unrecognized => usual.as_ref() != Some(response) && &*event.f != "append",
+        } && (matches!(response, Value::Bool(_) | Value::Int(_)) || !written.contains(response));
+        if is_delete(&event.f) {
+            let existed = match response {
+                Value::Bool(_) if has_flags => None,
+                Value::Int(code) if has_exit_codes => {
+                    is_doubtful = *code != 0;
+                    None
+                }
+                _ => responses::key_existed(response),
+            };
+            if existed.is_some() || !is_doubtful {
+                // Only a register's delete has no argument. The result of a set's `remove` is not checked.
+                event.value = match existed.filter(|_| given.is_nil() || &*event.f != "remove") {
+                    Some(true) => Value::Bool(true),
+                    Some(false) => Value::refused(Value::Nil),
+                    None => given,
+                };
+                continue;
+            }
+        } else if given.is_nil() && !responses::is_error_message(response) {
+            continue;
+        }
+        if is_doubtful {
+            let text = response.to_string();
+            first = first.or_else(|| Some((event.index, super::json_value::shortened(&text))));
+            (event.kind, event.value) = (Kind::Info, given);
+            event.error.get_or_insert_with(|| text.into());
+        }
+    }
+    first.map(|(index, text)| {
+        format!("event {index} returned {text}, which is not an acknowledgment; the outcome of such operations is unknown (`info`)")
+    })
+}
+
 /// Gives an invocation without a value the one with which it was answered, as Knossos does: some clients learn only then
 /// what they wrote. One that has a value keeps it, and so does a transaction that only writes and was answered with nothing.
 /// Returns what was assumed.
 pub(super) fn complete(events: &mut [Event]) -> Vec<String> {
+    let doubtful = interpret_responses(events);
     let (mut open, mut learnt, mut ignored) = (BTreeMap::new(), None, None);
     for at in 0..events.len() {
         let event = &events[at];
@@ -52,7 +149,7 @@ pub(super) fn complete(events: &mut [Event]) -> Vec<String> {
             "event {at}, and maybe more, answers {answer} to what was written: taken for `done`, and not for the value"
         )
     });
-    learnt.into_iter().chain(ignored).collect()
+    doubtful.into_iter().chain(learnt).chain(ignored).collect()
 }
 
 fn only_writes(steps: &Value) -> bool {

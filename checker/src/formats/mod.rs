@@ -34,6 +34,7 @@ mod own;
 mod plain;
 mod plume;
 mod records;
+mod responses;
 mod rows;
 mod skew;
 pub(crate) mod spreadsheet;
@@ -46,6 +47,7 @@ mod times;
 mod transactions;
 mod unpack;
 mod utf16;
+mod versions;
 
 use std::fmt;
 use std::io::{self, BufRead, Write};
@@ -132,7 +134,8 @@ impl FromStr for Format {
     }
 }
 
-/// Why a file does not hold a history; one line, to which the caller adds the name of the file.
+/// Why a file does not hold a history. The caller adds the file name. The message is one line, unless it ends with a
+/// [conversion script](FormatError::conversion_script).
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("line {line}: {reason}")]
 pub struct FormatError {
@@ -140,6 +143,15 @@ pub struct FormatError {
     pub line: u64,
     /// What is wrong there.
     pub reason: String,
+}
+
+impl FormatError {
+    /// Returns the Python script at the end of the message, if the file is in a known format that a script can convert.
+    ///
+    /// The script is part of this crate and quotes nothing from the file, so its line breaks are safe to print.
+    pub fn conversion_script(&self) -> Option<String> {
+        other_files::scripts().find(|script| self.reason.ends_with(script))
+    }
 }
 
 /// What a reader may spend on its input before it gives up with a [`FormatError`].
@@ -232,6 +244,7 @@ pub fn read_unpacking(
     .map_err(|error| if is_own && name.is_none() { or_of_others(error) } else { error })?;
     if is_own {
         warnings.extend(clients::number(&mut history.events));
+        warnings.extend(versions::strip(&mut history.events));
         warnings.extend(answers::unquote(&mut history.events));
     }
     let real_time = shared.real_time && !matches!(format, Format::Plume | Format::AwditTest);

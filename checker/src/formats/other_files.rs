@@ -14,7 +14,7 @@ const BINARY: [(&[u8], &str); 9] = [
 ];
 
 /// The first line of a script in Python that makes a table of something else.
-const TABLE: &str = "import csv, json, sys; table = csv.writer(sys.stdout); \
+const TABLE: &str = "import csv, json, re, sys; table = csv.writer(sys.stdout); \
     table.writerow([\"start\", \"end\", \"client\", \"f\", \"key\", \"value\"])";
 
 /// The rest of it where the file does not hold what was read.
@@ -26,7 +26,7 @@ const BY_CLIENT: &str = "begun, value = time.time_ns(), store.get(key)  # or put
 const SCRIPTS: [(&str, &str); 7] = [
     (
         "the operations.json of etcd's robustness tests, whose requests are more than reads and writes",
-        "all = json.loads(\"[\" + sys.stdin.read().replace(\"\\n}\\n{\", \"\\n},\\n{\") + \"]\")\n\
+        "all = json.loads(\"[\" + re.sub(r\"(?m)}\\s*^{\", \"},{\", sys.stdin.read()) + \"]\")\n\
          for o in all: [table.writerow([o[\"Call\"], o[\"Return\"], o[\"ClientId\"], \"write\", p[\"Put\"][\"Key\"], \
          p[\"Put\"][\"Value\"][\"Value\"]]) for p in (o[\"Input\"][\"Txn\"] or {}).get(\"OperationsOnSuccess\") or []]  # and reads",
     ),
@@ -56,7 +56,7 @@ const SCRIPTS: [(&str, &str); 7] = [
     ),
     (
         "spans of OpenTelemetry as a program prints them",
-        "spans = json.loads(\"[\" + sys.stdin.read().strip().replace(\"}\\n{\", \"},\\n{\") + \"]\")\n\
+        "spans = json.loads(\"[\" + re.sub(r\"(?m)}\\s*^{\", \"},{\", sys.stdin.read()) + \"]\")\n\
          for s in spans: a = s[\"attributes\"]; table.writerow([s[\"start_time\"], s[\"end_time\"], a.get(\"client\"), \
          a[\"op\"], a[\"key\"], a[\"value\"]])",
     ),
@@ -81,9 +81,14 @@ pub(super) fn named(first: &[u8]) -> Option<String> {
     let text = String::from_utf8_lossy(first);
     let named = binary.or_else(|| other_text(&text)).map(|what| format!("no history, but {what}"));
     named.or_else(|| {
-        let (what, script) = SCRIPTS[operations(&text)?];
-        Some(format!("{what}; three lines of Python make a table of it:\n{TABLE}\n{script}"))
+        let index = operations(&text)?;
+        Some(format!("{}; three lines of Python make a table of it:\n{}", SCRIPTS[index].0, scripts().nth(index)?))
     })
+}
+
+/// Returns the complete text of each of [`SCRIPTS`].
+pub(super) fn scripts() -> impl Iterator<Item = String> {
+    SCRIPTS.iter().map(|(_, script)| format!("{TABLE}\n{script}"))
 }
 
 /// The same of files of text, which else are read as EDN or JSON.

@@ -6,6 +6,7 @@ use super::columns::{self, Column, Ending};
 use super::cursor::Shared;
 use super::endings::Ended;
 use super::json_value::shortened;
+use super::responses::{self, Response};
 use super::third_party::{Fields, Importer, shown};
 use crate::{Kind, Value};
 
@@ -136,16 +137,34 @@ impl Row {
         self.fields.f.as_text().is_some_and(|f| SEEING.contains(&f))
     }
 
+    /// Returns whether the `result` column holds an error message.
+    fn has_error_result(&self) -> bool {
+        let f = self.fields.f.as_text().unwrap_or_default();
+        // For these operations, `false` and "not found" describe the state of the object.
+        let reports_state = match self.result {
+            Value::Bool(_) => !answers::is_unconditional_write(f),
+            _ => answers::is_delete(f) && responses::key_existed(&self.result).is_some(),
+        };
+        let is_write =
+            (answers::is_write(f) || answers::is_delete(f) || !self.txn.is_nil()) && !self.sees() && f != "r";
+        self.result != self.fields.value
+            && (responses::is_error_message(&self.result)
+                || is_write && !reports_state && responses::classify(&self.result) == Response::Error)
+    }
+
     /// How it ended by all that the row says of that, if anything; a result that is no value is taken.
     fn ended(&mut self, importer: &mut Importer, line: u64, shared: &mut Shared) -> Result<Option<Ended>, String> {
         let sees = self.sees();
         let f = self.fields.f.as_text().unwrap_or_default();
         let is_status = importer.results.is_status(f, sees, &self.fields.value, &self.result, line);
         let by_result = if is_status { Ended::of(&self.result, sees) } else { Ended::of_word(&self.result) };
+        let is_error = by_result.is_none() && self.has_error_result();
         if by_result.is_some() {
             self.result = Value::Nil;
+        } else if is_error {
+            self.fields.error = std::mem::take(&mut self.result);
         }
-        let mut ended = by_result;
+        let mut ended = by_result.or(is_error.then_some(Ended::Failed));
         for (ending, cell) in std::mem::take(&mut self.endings) {
             if cell.is_nil() {
                 continue;
@@ -181,7 +200,8 @@ impl Row {
         if let Some(kind) = kind.filter(|kind| *kind != Kind::Invoke) {
             let ended = self.ended(importer, line, shared)?.map_or(kind, Ended::kind);
             self.fields.kind = Value::from(super::own::kind_name(ended));
-            if !self.result.is_nil() && (sees || self.fields.value.is_nil()) {
+            let is_delete = self.fields.f.as_text().is_some_and(answers::is_delete);
+            if !self.result.is_nil() && (sees || is_delete || self.fields.value.is_nil()) {
                 self.fields.value = self.result;
             }
         }
@@ -234,7 +254,7 @@ impl Row {
 }
 
 /// Whether a column of errors says that there was none.
-fn is_no_error(error: &Value) -> bool {
+pub(super) fn is_no_error(error: &Value) -> bool {
     match error {
         Value::Bool(false) | Value::Int(0) => true,
         Value::Text(text) => {

@@ -249,6 +249,7 @@ impl Importer {
         if self.by_time {
             self.warnings.extend(super::skew::remark(&self.events));
         }
+        self.warnings.extend(super::versions::strip(&mut self.events));
         self.warnings.extend(answers::complete(&mut self.events));
         self.warnings.extend(answers::unquote(&mut self.events));
         Ok((History { events: self.events }, self.warnings))

@@ -6,6 +6,7 @@ mod endings;
 mod formats;
 mod logs;
 mod order;
+mod responses;
 mod tables;
 mod tuples;
 

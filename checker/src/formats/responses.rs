@@ -1,0 +1,104 @@
+//! Classifies the response to a write or a delete in an imported history.
+//!
+//! Clients often log whatever the server returned: `OK`, a version, the previous value or an error message. A write counts as `ok` only
+//! if its response is recognizably a success. In doubt the outcome is `info`, which never blames a correct system.
+
+use super::columns::{self, Column, Ending};
+use super::endings::Ended;
+use crate::Value;
+
+/// The meaning of a response.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Response {
+    /// An acknowledgment, or data such as a version or an ID.
+    Success,
+    /// An error. The write may still have taken effect.
+    Error,
+    /// Text that is neither a known acknowledgment nor a known error.
+    Unrecognized,
+}
+
+/// Words that mark a text as an error.
+const ERROR_WORDS: &str = "abort aborted busy cancelled canceled cannot closed clusterdown conflict crash deadline deadlock denied down \
+    eof err exceeded fail failed failure fatal forbidden invalid loading lost misconf moved no noauth noreplicas not oom panic readonly \
+    refused rejected reset retry rollback timed timeout tryagain unable unauthorized unavailable unknown unreachable wrongtype";
+
+/// Words that mark a text without [`ERROR_WORDS`] as an acknowledgment.
+const SUCCESS_WORDS: &str = "ack acked acknowledged added appended applied commit committed complete completed created delete deleted \
+    done insert inserted integer ok okay put removed saved set stored succeeded success successful successfully true update updated \
+    written wrote yes";
+
+/// Prefixes that mark a text as an error even where a stored value could appear.
+const ERROR_PREFIXES: [&str; 6] = ["(error)", "-err", "err ", "error:", "error ", "exception:"];
+
+/// Classifies the response to a write.
+pub(super) fn classify(response: &Value) -> Response {
+    match response {
+        Value::Bool(false) => Response::Error,
+        Value::Text(text) => classify_text(text),
+        Value::Map(fields) if fields.iter().any(|(name, value)| is_error_field(name, value)) => Response::Error,
+        // Erlang and Clojure clients return tuples such as `[:error :timeout]`.
+        Value::List(items) if items.first().and_then(Value::as_text) == Some("error") => Response::Error,
+        _ => Response::Success,
+    }
+}
+
+/// Returns whether the result of a read is an error message and not a stored value.
+pub(super) fn is_error_message(result: &Value) -> bool {
+    let has_prefix =
+        |text: &str, prefix: &str| text.get(..prefix.len()).is_some_and(|it| it.eq_ignore_ascii_case(prefix));
+    result.as_text().is_some_and(|text| ERROR_PREFIXES.iter().any(|prefix| has_prefix(text, prefix)))
+}
+
+/// Returns whether the key existed according to the response to a delete, or `None` if the response does not say.
+pub(super) fn key_existed(response: &Value) -> Option<bool> {
+    match response {
+        Value::Bool(existed) => Some(*existed),
+        Value::Int(count @ (0 | 1)) => Some(*count == 1),
+        Value::Text(text) => match words(text).join(" ").as_str() {
+            "integer 1" | "delete 1" | "1" => Some(true),
+            "integer 0" | "delete 0" | "0" | "not found" | "notfound" | "no such key" => Some(false),
+            _ => None,
+        },
+        Value::Map(fields) => fields.iter().find_map(|(name, value)| {
+            let is_count =
+                matches!(words(name.as_text()?).concat().as_str(), "deleted" | "deletedcount" | "existed" | "found");
+            key_existed(value).filter(|_| is_count)
+        }),
+        _ => None,
+    }
+}
+
+fn words(text: &str) -> Vec<String> {
+    text.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()).map(str::to_lowercase).collect()
+}
+
+fn classify_text(text: &str) -> Response {
+    if let Some(status) = super::endings::status(&Value::from(text)).filter(|_| text.contains(' ')) {
+        return if status < 400 { Response::Success } else { Response::Error };
+    }
+    let words = words(text);
+    let has_any = |list: &str| list.split_ascii_whitespace().any(|known| words.iter().any(|word| word == known));
+    let is_id = !text.contains(char::is_whitespace) && text.contains(|c: char| c.is_ascii_digit());
+    if has_any(ERROR_WORDS) || words.iter().any(|word| word.ends_with("error") || word.ends_with("exception")) {
+        Response::Error
+    } else if words.is_empty() || is_id || has_any(SUCCESS_WORDS) {
+        Response::Success
+    } else {
+        Response::Unrecognized
+    }
+}
+
+/// Returns whether a field of a structured response reports an error, as in `{"error": "no leader"}` or `{"ok": false}`.
+fn is_error_field(name: &Value, value: &Value) -> bool {
+    let Some(name) = name.as_text().filter(|_| !value.is_nil()) else { return false };
+    let is_failure = |ending| Ended::stated(ending, value, false).is_some_and(|ended| ended != Ended::Answered);
+    match columns::column(name).map(|(column, _)| column) {
+        // A message accompanies successes too.
+        Some(Column::Error) if name.eq_ignore_ascii_case("message") => classify(value) == Response::Error,
+        Some(Column::Error) => !super::rows::is_no_error(value),
+        Some(Column::Ending(ending)) => is_failure(ending),
+        Some(Column::Kind) => *value != Value::Int(0) && is_failure(Ending::Status),
+        _ => false,
+    }
+}

@@ -1,0 +1,123 @@
+//! Responses to writes and deletes in imported histories: errors, versions and the results of deletes.
+
+use super::{check, edn};
+
+/// Builds a table of sequential operations on one key from rows of the form `f,value,result`.
+fn table(rows: &[&str]) -> String {
+    let rows = rows.iter().enumerate().map(|(at, row)| format!("{},{},{row}\n", 2 * at + 1, 2 * at + 2));
+    format!("start,end,f,value,result\n{}", rows.collect::<String>())
+}
+
+#[test]
+fn deleting_an_absent_key_is_legal() {
+    for model in ["register", "cas-register", "sequential"] {
+        for result in ["", "OK", "204", "deleted"] {
+            let delete = format!("delete,,{result}");
+            check(model, &table(&[&delete, "put,a,", &delete, &delete, "get,,"]), "valid", "");
+        }
+    }
+    check("register", &table(&["put,a,", "DEL,,", "remove,,", "get,,", "put,b,", "get,b,"]), "valid", "");
+    check("register", &table(&["put,a,", "delete,,", "delete,,", "get,a,"]), "invalid", "");
+    check("register", &table(&["put,a,", "delete,,", "put,b,", "get,,"]), "invalid", "");
+    let tuples = "0 invoke delete [k nil];0 ok delete [k nil];0 invoke read [k nil];0 ok read [k nil]";
+    check("register", &edn(tuples), "valid", "");
+}
+
+#[test]
+fn the_recorded_result_of_a_delete_is_checked() {
+    for (existed, absent) in [
+        ("1", "0"),
+        ("true", "false"),
+        ("(integer) 1", "(integer) 0"),
+        ("DELETE 1", "DELETE 0"),
+        ("{:deleted 1}", "{:deleted 0}"),
+    ] {
+        let [existed, absent] = [existed, absent].map(|result| format!("delete,,{result}"));
+        check("register", &table(&["put,a,OK", &existed, &absent, "get,,"]), "valid", "");
+        check("register", &table(&["put,a,OK", &existed, &existed]), "invalid", "");
+        check("register", &table(&["put,a,OK", &absent]), "invalid", "");
+    }
+    // A store that reports absent keys acknowledges only the deletion of existing keys.
+    check("register", &table(&["put,a,", "delete,,DELETED", "delete,,NOT_FOUND"]), "valid", "");
+    check("register", &table(&["delete,,NOT_FOUND", "delete,,DELETED"]), "invalid", "");
+    // A result that writes return too says nothing about the key.
+    for result in ["true", "0"] {
+        let [put, delete] = ["put,a", "delete,"].map(|operation| format!("{operation},{result}"));
+        check("register", &table(&[&put, &delete, &delete, "get,,"]), "valid", "");
+    }
+}
+
+#[test]
+fn a_write_that_returned_an_error_may_or_may_not_have_taken_effect() {
+    for error in [
+        "\"ERR max number of clients reached\"",
+        "\"NOT_STORED\"",
+        "\"etcdserver: request timed out\"",
+        "\"java.net.SocketTimeoutException\"",
+        "\"503 Service Unavailable\"",
+        "\"ask the leader\"",
+        "false",
+        "{:error :no-quorum}",
+        "{:ok false}",
+        "{:status 500}",
+        "[:error :timeout]",
+    ] {
+        for (seen, verdict) in [("1", "valid"), ("2", "valid"), ("3", "invalid")] {
+            let rows = ["put,1,OK", &format!("put,2,{error}"), &format!("get,,{seen}")];
+            check("register", &table(&rows), verdict, "");
+            let writes = format!("0 invoke write 1;0 ok write 1;0 invoke write 2;0 ok write {error}");
+            check("register", &edn(&format!("{writes};1 invoke read nil;1 ok read {seen}")), verdict, "`info`");
+        }
+    }
+    check("register", &table(&["put,1,OK", "delete,,ERR no leader", "get,,1"]), "valid", "");
+    check("register", &table(&["put,1,OK", "get,,(error) LOADING", "get,,1"]), "valid", "");
+    let steps = "start,end,client,txn,f,key,value,result\n1,2,a,1,w,x,1,ERROR: deadlock detected\n3,4,b,2,r,x,,\n";
+    check("rw-register", steps, "valid", "");
+}
+
+#[test]
+fn an_acknowledged_write_must_be_visible() {
+    for response in
+        ["STORED", "INSERT 0 1", "200 OK", "write_ok", "17", "etag-4f2a", "old", "{:ok true}", "{:error nil}"]
+    {
+        let rows = ["put,old,", &format!("put,new,{response}"), "get,,old"];
+        check("register", &table(&rows), "invalid: stale-read", "");
+    }
+    check("register", &table(&["put,old,fine", "put,new,fine", "get,,old"]), "invalid: stale-read", "");
+}
+
+#[test]
+fn responses_may_carry_a_version() {
+    for (of_write, of_read) in [
+        ("{:value VALUE :version N}", "{:value VALUE :version N}"),
+        ("{:data VALUE :rev N}", "{:data VALUE :rev N :node :n2}"),
+        ("{:version N}", "{:value VALUE :version N}"),
+        ("{:value VALUE :version N}", "VALUE"),
+        ("[VALUE N]", "[VALUE N]"),
+        ("[N VALUE]", "[N VALUE]"),
+    ] {
+        // The first value equals its version, so only the second write shows which is which.
+        let fill = |shape: &str, (value, version): (&str, &str)| shape.replace("VALUE", value).replace('N', version);
+        let (old, new) = (("1", "1"), ("7", "2"));
+        let writes = format!(
+            "0 invoke write 1;0 ok write {};0 invoke write 7;0 ok write {}",
+            fill(of_write, old),
+            fill(of_write, new)
+        );
+        for (seen, verdict) in [(new, "valid"), (old, "invalid: stale-read"), (("8", "2"), "invalid")] {
+            check(
+                "register",
+                &edn(&format!("{writes};1 invoke read nil;1 ok read {}", fill(of_read, seen))),
+                verdict,
+                "",
+            );
+        }
+    }
+}
+
+#[test]
+fn a_written_map_is_compared_as_a_whole() {
+    let write = "0 invoke write {:value 1 :version 1};0 ok write \"OK\";1 invoke read nil;1 ok read";
+    check("register", &edn(&format!("{write} {{:value 1 :version 1}}")), "valid", "");
+    check("register", &edn(&format!("{write} {{:value 1 :version 2}}")), "invalid", "");
+}
