@@ -76,6 +76,12 @@ pub(crate) fn shown(text: &str, most: usize) -> String {
     escape::text(&text.chars().take(most).collect::<String>(), &[])
 }
 
+/// Formats an error in the TOML document `text` as one line. The parser's own message spans several lines.
+pub(crate) fn toml_error(text: &str, error: &toml::de::Error) -> String {
+    let before = text.get(..error.span().unwrap_or_default().start).unwrap_or_default();
+    format!("line {}: {}", 1 + before.matches('\n').count(), shown(error.message().trim_end(), 500))
+}
+
 /// Escapes everything that a terminal or a CI runner would act on, except line feeds.
 pub(crate) fn escaped(text: &str) -> String {
     escape::text(text, &['\n'])

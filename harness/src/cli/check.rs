@@ -212,7 +212,13 @@ fn judge_read(
 /// Reads and lints one file; one that can't be paired, or tells no times, is an error if the model needs that.
 pub(super) fn read(path: &Path, format: Option<Format>, model: Option<&str>) -> Result<Imported, Failure> {
     let refused = |error: &dyn std::fmt::Display| Failure::wrong_use(format!("{}: {error}", source::shown(path)));
-    let imported = limits::read(source::open(path)?, format).map_err(|error| refused(&error))?;
+    let imported = limits::read(source::open(path)?, format).map_err(|error| match error.conversion_script() {
+        Some(script) => {
+            let summary = refused(&error.to_string().trim_end_matches(&script).trim_end());
+            Failure { message: format!("{}\n{script}", summary.message), ..summary }
+        }
+        None => refused(&error),
+    })?;
     let lint = imported.lint();
     if let Some(model) = model {
         fits_format(path, &imported, model)?;

@@ -294,3 +294,15 @@ fn every_scored_row_of_the_third_party_manifest_agrees() {
     let is_theirs = |line: &&str| line.contains("kafka-lost-write-atomic.edn");
     assert!(code == 1 && disagree.len() == 1 && disagree.iter().all(is_theirs), "{code}: {}", disagree.join("\n"));
 }
+
+#[test]
+fn a_conversion_script_is_printed_on_its_own_lines() {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    for content in
+        [r#"{"Input": {"LeaseGrant": null}}"#, r#"{"span_id": 1, "attributes": {}}"#, r#"{"resourceSpans": []}"#]
+    {
+        let (code, said) = check(folder.path(), content.as_bytes(), &[]);
+        assert!(code == 64 && said.lines().count() == 4 && !said.contains("\\n"), "{said}");
+        assert!(said.lines().nth(1).is_some_and(|line| line.starts_with("import csv")), "{said}");
+    }
+}

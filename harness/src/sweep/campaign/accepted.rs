@@ -79,7 +79,7 @@ struct File {
 pub fn read(path: &Path) -> Result<Vec<Accepted>, CampaignError> {
     let refused = |error: &dyn std::fmt::Display| CampaignError::Unusable(format!("{}: {error}", path.display()));
     let text = untrusted::text(path, LARGEST_BYTES).map_err(|error| refused(&error))?;
-    let file: File = toml::from_str(&text).map_err(|error| refused(&error.to_string().trim_end()))?;
+    let file: File = toml::from_str(&text).map_err(|error| refused(&untrusted::toml_error(&text, &error)))?;
     Ok(file.finding)
 }
 

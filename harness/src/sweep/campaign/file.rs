@@ -15,7 +15,7 @@ use std::time::Duration;
 use serde::{Deserialize, Deserializer};
 
 use crate::real_duration;
-use crate::untrusted::shown;
+use crate::untrusted::toml_error;
 
 /// What a run's process can be given, in MiB.
 const MEMORY_MIB: RangeInclusive<u64> = 64..=1_048_576;
@@ -110,10 +110,7 @@ impl From<Range<u64>> for Seeds {
 impl CampaignOptions {
     /// A file; an `Err` says in which line it is none, and why.
     pub fn read(text: &str) -> Result<CampaignOptions, String> {
-        toml::from_str(text).map_err(|error| {
-            let before = text.get(..error.span().unwrap_or_default().start).unwrap_or_default();
-            format!("line {}: {}", 1 + before.matches('\n').count(), shown(error.message(), 500))
-        })
+        toml::from_str(text).map_err(|error| toml_error(text, &error))
     }
 
     /// This, and where it says nothing, what `other` says.
