@@ -10,6 +10,7 @@ use netsplit_checker::{Actor, Cause, Checker, Evidence, History, Kind as Event, 
 use netsplit_workloads::Promise;
 
 use super::Maelstrom;
+use super::errors::ErrorCode;
 use super::options::Kind;
 
 impl Maelstrom {
@@ -119,6 +120,9 @@ impl Checker for Isolation {
 /// Whether every kind of request was ever answered, as Maelstrom's `stats` has it: a node that stays silent shows nothing wrong.
 struct Answered;
 
+/// A compare-and-set counts as unsupported after this many errors, if it never succeeded and never reported a mismatch.
+const MIN_CAS_ERRORS: usize = 10;
+
 impl Checker for Answered {
     fn name(&self) -> &'static str {
         "answers"
@@ -134,7 +138,11 @@ impl Checker for Answered {
         }
         let silent = kinds.iter().filter(|(.., answered)| !answered);
         // A compare-and-set may be refused for good reasons each time.
-        let found = silent.filter(|(f, ..)| *f != "cas").map(|(f, first, _)| {
+        let cas_errors = history.events.iter().filter(|event| &*event.f == "cas" && event.kind != Event::Invoke);
+        let cas_codes: Vec<ErrorCode> =
+            cas_errors.filter_map(|event| ErrorCode::from_history(event.error.as_deref()?)).collect();
+        let may_work = cas_codes.len() < MIN_CAS_ERRORS || cas_codes.iter().any(|code| code.is_mismatch());
+        let found = silent.filter(|(f, ..)| *f != "cas" || !may_work).map(|(f, first, _)| {
             let why = history.events.iter().find(|event| &*event.f == *f && event.kind != Event::Invoke);
             let why = why.and_then(|event| event.error.as_deref()).unwrap_or("the run ended");
             Evidence {

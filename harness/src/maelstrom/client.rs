@@ -13,16 +13,11 @@ use serde_json::{Map, Value as Json, json};
 use tokio::time::timeout;
 
 use super::address::{self, PORT};
+use super::errors::RequestError;
 use super::kafka::Consumer;
 use super::message::{Message, fields, kind};
 use super::options::Kind;
 use super::{Maelstrom, fitting};
-
-/// Errors that say that the request had no effect. All others leave it open.
-const NO_EFFECT: [i64; 9] = [1, 10, 11, 12, 14, 20, 21, 22, 30];
-
-/// There is no such key.
-const NO_KEY: i64 = 20;
 
 /// What a body is called whose type is the operation's.
 type Body = Map<String, Json>;
@@ -34,13 +29,6 @@ pub(super) struct Asker {
     deadline: Duration,
     post: Option<Datagrams>,
     asked: u64,
-}
-
-/// What a node answered.
-pub(super) enum Answer {
-    Body(Body),
-    /// An error with its code.
-    Error(i64, CallError),
 }
 
 struct OfNodes {
@@ -81,11 +69,13 @@ impl Asker {
             ("txn", _) => json!({ "txn": op.args }),
             _ => json!({}),
         };
-        let body = match self.ask(node, &op.f, request).await? {
-            Answer::Body(body) => body,
+        let body = match self.ask(node, &op.f, request).await {
+            Ok(body) => body,
             // It says what the register holds: nothing.
-            Answer::Error(NO_KEY, _) if op.f == "read" && self.workload == Kind::LinKv => return Ok(Value::Nil),
-            Answer::Error(_, error) => return Err(error),
+            Err(error) if error.is_missing_key() && op.f == "read" && self.workload == Kind::LinKv => {
+                return Ok(Value::Nil);
+            }
+            Err(error) => return Err(error.into()),
         };
         let shown = |field: &str| Op::new("", [body.get(field).cloned().unwrap_or_default()]).value();
         Ok(match op.f.as_str() {
@@ -99,7 +89,7 @@ impl Asker {
     }
 
     /// Asks a node. What does not fit the request is no answer: nobody knows what it was meant to say.
-    pub(super) async fn ask(&mut self, node: &Arc<str>, f: &str, request: Json) -> Result<Answer, CallError> {
+    pub(super) async fn ask(&mut self, node: &Arc<str>, f: &str, request: Json) -> Result<Body, RequestError> {
         let unsent = |error: std::io::Error| CallError::NotSent(error.to_string());
         if self.post.is_none() {
             self.post = Some(self.net.datagrams(0).await.map_err(unsent)?);
@@ -128,15 +118,12 @@ impl Asker {
         body.remove("msg_id");
         body.remove("in_reply_to");
         if let Some(flaw) = fitting::flaw(self.workload, &request, &body) {
-            return Err(CallError::Lost(format!("{node} {flaw}")));
+            return Err(CallError::Lost(format!("{node} {flaw}")).into());
         }
-        Ok(if kind(&body) == "error" { error(&body) } else { Answer::Body(body) })
+        if kind(&body) == "error" {
+            let code = body.get("code").and_then(Json::as_i64).unwrap_or_default();
+            return Err(RequestError::from_message(code, body.get("text").and_then(Json::as_str).unwrap_or("no text")));
+        }
+        Ok(body)
     }
-}
-
-fn error(body: &Body) -> Answer {
-    let code = body.get("code").and_then(Json::as_i64).unwrap_or_default();
-    let text = body.get("text").and_then(Json::as_str).unwrap_or("no text");
-    let reason = format!("error {code}: {text}");
-    Answer::Error(code, if NO_EFFECT.contains(&code) { CallError::Refused(reason) } else { CallError::Lost(reason) })
 }

@@ -12,7 +12,8 @@ use rand_chacha::ChaCha8Rng;
 use serde_json::{Map, Value as Json, json};
 
 use super::Maelstrom;
-use super::client::{Answer, Asker};
+use super::client::Asker;
+use super::errors::RequestError;
 use super::transactions::Keys;
 
 /// One in so many operations of a client chooses the logs that it follows.
@@ -65,17 +66,22 @@ impl Consumer {
             "assign" => self.assign(asker, node, op).await,
             "send" => {
                 let sent = &op.args[0][0];
-                let answer = answered(asker.ask(node, "send", json!({ "key": sent[1], "msg": sent[2] })).await?)?;
+                let answer = Json::Object(asker.ask(node, "send", json!({ "key": sent[1], "msg": sent[2] })).await?);
                 Ok(Op::new("", [json!([["send", sent[1], [answer["offset"], sent[2]]]])]).value())
             }
             _ if op.key.is_some() => poll_all(asker, node, op.key()).await,
             _ => {
+                let before = self.next.clone();
                 let polled = self.poll(asker, node).await?;
                 let last =
                     polled.iter().filter_map(|(key, pairs)| Some((key.clone(), pairs.as_array()?.last()?[0].clone())));
                 let offsets: Map<String, Json> = last.collect();
-                if !offsets.is_empty() {
-                    answered(asker.ask(node, "commit_offsets", json!({ "offsets": offsets })).await?)?;
+                if !offsets.is_empty()
+                    && let Err(error) = asker.ask(node, "commit_offsets", json!({ "offsets": offsets })).await
+                {
+                    // The history does not record the messages of a failed poll, so the next poll must not skip them.
+                    self.next = before;
+                    return Err(error.into());
                 }
                 Ok(Op::new("", [json!([["poll", polled]])]).value())
             }
@@ -84,7 +90,7 @@ impl Consumer {
 
     /// Follows these logs from where it was in them, or else from where somebody has committed to be.
     async fn assign(&mut self, asker: &mut Asker, node: &Arc<str>, op: &Op) -> Result<Value, CallError> {
-        let answer = answered(asker.ask(node, "list_committed_offsets", json!({ "keys": op.args })).await?)?;
+        let answer = Json::Object(asker.ask(node, "list_committed_offsets", json!({ "keys": op.args })).await?);
         let committed =
             |key: &str| answer["offsets"].get(key).and_then(Json::as_i64).map(|offset| offset.saturating_add(1));
         let from = |key: &str| self.next.get(key).copied().or_else(|| committed(key)).unwrap_or_default();
@@ -92,8 +98,8 @@ impl Consumer {
         Ok(Value::list(op.args.iter().filter_map(Json::as_str).map(Value::from)))
     }
 
-    async fn poll(&mut self, asker: &mut Asker, node: &Arc<str>) -> Result<Map<String, Json>, CallError> {
-        let answer = answered(asker.ask(node, "poll", json!({ "offsets": self.next })).await?)?;
+    async fn poll(&mut self, asker: &mut Asker, node: &Arc<str>) -> Result<Map<String, Json>, RequestError> {
+        let answer = Json::Object(asker.ask(node, "poll", json!({ "offsets": self.next })).await?);
         let polled = answer["msgs"].as_object().cloned().unwrap_or_default();
         for (key, pairs) in &polled {
             let last = pairs.as_array().and_then(|pairs| pairs.iter().filter_map(|pair| pair[0].as_i64()).max());
@@ -107,15 +113,14 @@ impl Consumer {
 
 /// Polls these logs until nothing new comes. Some nodes refuse to poll a log that nobody has sent to yet: then each is polled alone.
 async fn poll_all(asker: &mut Asker, node: &Arc<str>, keys: &str) -> Result<Value, CallError> {
-    let is_missing = |error: &CallError| matches!(error, CallError::Refused(reason) if reason.starts_with(NO_LOG));
     let keys: Vec<&str> = keys.split(' ').collect();
     let mut all = BTreeMap::new();
     match poll_to_end(asker, node, &keys, &mut all).await {
-        Err(error) if is_missing(&error) => {
+        Err(error) if error.is_missing_key() => {
             all.clear();
             for key in keys {
                 match poll_to_end(asker, node, &[key], &mut all).await {
-                    Err(error) if !is_missing(&error) => return Err(error),
+                    Err(error) if !error.is_missing_key() => return Err(error.into()),
                     _ => {}
                 }
             }
@@ -125,15 +130,12 @@ async fn poll_all(asker: &mut Asker, node: &Arc<str>, keys: &str) -> Result<Valu
     Ok(Op::new("", [json!([["poll", all]])]).value())
 }
 
-/// How such a refusal begins.
-const NO_LOG: &str = "error 20:";
-
 async fn poll_to_end(
     asker: &mut Asker,
     node: &Arc<str>,
     keys: &[&str],
     all: &mut BTreeMap<String, Vec<Json>>,
-) -> Result<(), CallError> {
+) -> Result<(), RequestError> {
     let mut consumer = Consumer { next: keys.iter().map(|&key| (key.to_owned(), 0)).collect() };
     loop {
         let mut is_more = false;
@@ -145,12 +147,5 @@ async fn poll_to_end(
         if !is_more {
             return Ok(());
         }
-    }
-}
-
-fn answered(answer: Answer) -> Result<Json, CallError> {
-    match answer {
-        Answer::Body(body) => Ok(Json::Object(body)),
-        Answer::Error(_, error) => Err(error),
     }
 }

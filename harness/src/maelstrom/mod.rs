@@ -16,6 +16,7 @@
 //! | `transactions`, `kafka` | the workloads that take more |
 //! | `checkers` | what judges the histories |
 //! | `client` | asks a node, and concludes from its answer |
+//! | `errors` | error codes, and the outcome that each one implies |
 //! | `fitting` | whether an answer fits its request |
 //! | `hearsay` | who never heard of what is missing |
 //! | `command_line` | the command that draws a run again |
@@ -25,6 +26,7 @@ mod address;
 mod checkers;
 mod client;
 pub(crate) mod command_line;
+mod errors;
 mod fitting;
 #[cfg(test)]
 mod fuzz_tests;

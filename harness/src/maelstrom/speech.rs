@@ -196,7 +196,6 @@ impl Speech {
                 format!("sent a message as {}, which is nobody's name: its `src` is {name}", quoted(&message.src));
             mistakes::note(name, "unknown-src", text);
         }
-        self.look_at_error(message);
         let Some((host, port)) = address::of(&message.dest, &setting.nodes) else {
             let text = format!("sent {} to {}, which is not there", quoted(&message.says()), quoted(&message.dest));
             return mistakes::note(name, "unknown-dest", text);
@@ -279,25 +278,5 @@ impl Speech {
         {
             mistakes::note(name, "unfit-answer", text);
         }
-    }
-
-    /// Some errors say that the node itself is wrong, and not that it can't answer now.
-    fn look_at_error(&self, message: &Message) {
-        if message.kind() != "error" {
-            return;
-        }
-        let text = message.body.get("text").and_then(Json::as_str).unwrap_or_default();
-        let to_node = !message.dest.starts_with('c');
-        // A node that gives up waiting for another one often reports that as a crash.
-        let gave_up = ["timeout", "timed out", "deadline"].iter().any(|word| text.to_lowercase().contains(word));
-        let meaning = match message.body.get("code").and_then(Json::as_i64) {
-            Some(10) => "it does not know the request",
-            Some(12) => "it could not read the request",
-            Some(13) if !gave_up => "it failed",
-            Some(14) if to_node => "it gave up what another node asked",
-            _ => return,
-        };
-        let text = format!("told {} that {meaning}: {}", message.dest, quoted(text));
-        mistakes::note(&self.0.name, "node-error", text);
     }
 }

@@ -39,12 +39,16 @@ fn a_mistake_is_told_in_words_with_the_last_lines_of_the_log() {
         (&format!("{init}    reply(message, type='echo')"), "unfit-answer", "the type of the answer is `echo_ok`"),
         (&format!("{init}    reply(message, type='echo_ok')"), "unfit-answer", "the answer has the same `echo`"),
         (&format!("{init}    body['nothing']"), "crashed", "KeyError: 'nothing'"),
-        (&format!("{init}    reply(message, type='error', code=13, text='oh no')"), "node-error", "it failed: `oh no`"),
+        (
+            &format!("{init}    reply(message, type='error', code=13, text='oh no')"),
+            "never-answered",
+            "`echo` with success",
+        ),
     ] {
         let evidence = first(code).expect(kind);
         assert!(evidence.anomaly == kind && evidence.summary.contains(said), "{said}: {evidence:?}");
-        let logged =
-            evidence.steps.iter().any(|step| step.contains("logged: got") || step.contains("no answer within"));
+        let details = ["logged: got", "no answer within", "error 13: oh no"];
+        let logged = evidence.steps.iter().any(|step| details.iter().any(|detail| step.contains(detail)));
         assert!(logged, "{evidence:?}");
     }
 }

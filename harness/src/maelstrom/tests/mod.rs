@@ -3,6 +3,7 @@
 
 mod beginners;
 mod equal;
+mod errors;
 mod readme;
 
 use std::process::Command;
