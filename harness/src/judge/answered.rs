@@ -1,26 +1,47 @@
 //! Where nothing fails, every request is answered: a finding without any model of what the answer must be.
 
-use netsplit_checker::{Evidence, History, Outcome, Verdict};
+use std::time::Duration;
+
+use netsplit_checker::{Event, Evidence, History, Operation, Outcome, Verdict};
 
 use crate::judge::Judged;
 use crate::plan::LinkLatency;
 use crate::plan::case::Case;
 
+/// The name of this checker in results.
+pub(super) const CHECKER: &str = "every-request-answered";
+
 /// The finding that requests were left without an answer in a run in which nothing was to go wrong.
 ///
-/// Nothing is said of programs from outside: how long they take is their own matter.
+/// Real programs may miss a few deadlines, so only [`availability`](super::availability) applies to them.
 pub(super) fn unanswered(case: &Case, history: &History) -> Option<Judged> {
-    // On links that somebody made slow, an answer may take longer than its client waits.
-    let most_ms = LinkLatency::default().most_ms;
-    let is_near = case.latencies.iter().all(|link| link.ms <= most_ms);
-    let is_calm = !case.deployment().is_foreign() && is_near && case.families().iter().all(|family| *family == "none");
-    let evidence = is_calm.then(|| evidence(history))??;
-    Some(Judged { checker: "every-request-answered".into(), verdict: Verdict::Invalid(vec![evidence]) })
+    let is_calm = !case.deployment().is_foreign() && has_fast_links(case) && is_fault_free(case);
+    let evidence = is_calm.then(|| evidence(history, Duration::from_millis(case.deadline_ms)))??;
+    Some(Judged { checker: CHECKER.into(), verdict: Verdict::Invalid(vec![evidence]) })
 }
 
-fn evidence(history: &History) -> Option<Evidence> {
+pub(super) fn is_fault_free(case: &Case) -> bool {
+    case.families().iter().all(|family| *family == "none")
+}
+
+/// Returns false if a link is slower than the default, so that a response may take longer than its client waits.
+pub(super) fn has_fast_links(case: &Case) -> bool {
+    let most_ms = LinkLatency::default().most_ms;
+    case.latencies.iter().all(|link| link.ms <= most_ms)
+}
+
+/// Returns whether the client gave up waiting. The outcome does not show this, because a read that times out ends in `fail`.
+pub(super) fn timed_out(operation: &Operation<'_>, deadline: Duration) -> bool {
+    let waited = |end: &Event| end.time.saturating_sub(operation.invocation.time) >= deadline;
+    !matches!(operation.outcome(), Outcome::Ok(_)) && operation.completion.is_none_or(waited)
+}
+
+fn evidence(history: &History, deadline: Duration) -> Option<Evidence> {
     let operations = history.operations().ok()?;
-    let lost: Vec<_> = operations.iter().filter(|operation| matches!(operation.outcome(), Outcome::Info)).collect();
+    let is_lost = |operation: &&Operation<'_>| {
+        operation.outcome() == Outcome::Info || operation.f() == "read" && timed_out(operation, deadline)
+    };
+    let lost: Vec<_> = operations.iter().filter(is_lost).collect();
     let first = lost.first()?;
     let (index, f) = (first.index(), &first.invocation.f);
     let node = first.invocation.node.as_deref().map_or_else(String::new, |node| format!(" at {node}"));

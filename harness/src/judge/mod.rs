@@ -2,8 +2,10 @@
 
 mod accesses;
 mod answered;
+mod availability;
 pub mod convergence;
 pub mod coverage;
+mod crash_loops;
 mod crashes;
 mod disturbances;
 pub mod effects;
@@ -144,17 +146,25 @@ pub fn judge(case: &Case, recording: &Recording) -> Results {
     let mut verdicts = checked(case, &recording.history);
     let deployment = case.deployment();
     let is_contradicted = verdicts.iter().any(|judged| judged.verdict.is_invalid());
+    let crash_loops = if deployment.is_described() { crash_loops::find(case, recording) } else { Vec::new() };
     let unusable = unusable(case, recording)
         .or_else(|| deployment.is_described().then(|| setup::mistake(case, recording, is_contradicted))?)
-        .map(|reason| reason + &setup::most_frequent_complaint(&recording.log));
+        .map(|reason| match crash_loops.first() {
+            Some(Mistake { node, text, .. }) => format!("{reason}. Node {node} {text}"),
+            None => reason + &setup::most_frequent_complaint(&recording.log),
+        });
     if let Some(reason) = unusable.as_ref().filter(|_| deployment.is_described()) {
         verdicts = vec![Judged { checker: SETUP.into(), verdict: Verdict::Valid { vacuous: Some(reason.clone()) } }];
     }
     if unusable.is_none() {
         verdicts.extend(monotonic::judged(&recording.readings));
     }
-    if deployment.is_described() && !case.is_beyond() {
-        let crashes = crashes::of(case, recording);
+    if deployment.is_described() {
+        let mut crashes = if case.is_beyond() { Vec::new() } else { crashes::of(case, recording) };
+        // The report of a crash or of a stuck node already shows why the program exits.
+        if crashes.is_empty() && unusable.is_none() && recording.stuck.is_empty() {
+            crashes = crash_loops;
+        }
         let judged = mistakes::judged(&Vec::from_iter(&crashes), &recording.log);
         verdicts.extend(judged.map(|judged| Judged { checker: "no-panic".into(), ..judged }));
     }
@@ -167,8 +177,10 @@ pub fn judge(case: &Case, recording: &Recording) -> Results {
         verdicts.extend(recording.contradictions.iter().map(invariants::broken));
     }
     // What a panic ended left requests open, and is reported already.
+    let main_phase = availability::MainPhase::of(case, &recording.history);
     if recording.panicked.is_none() {
-        verdicts.extend(answered::unanswered(case, &recording.history));
+        let mostly_unanswered = || main_phase.finding().filter(|_| unusable.is_none() && recording.stuck.is_empty());
+        verdicts.extend(answered::unanswered(case, &recording.history).or_else(mostly_unanswered));
     }
     let mistakes: Vec<&Mistake> = last_mistake.iter().chain(&recording.mistakes).collect();
     verdicts.splice(0..0, mistakes::judged(&mistakes, &recording.log));
@@ -187,6 +199,8 @@ pub fn judge(case: &Case, recording: &Recording) -> Results {
     let all = verdicts.iter().map(|judged| overall(&judged.verdict)).filter(|verdict| !is_open(verdict));
     let worst = all.max().unwrap_or(Overall::Valid);
     let liveness = if stuck.is_empty() { Overall::Valid } else { Overall::Liveness };
+    let vacuous =
+        vacuous.or_else(|| main_phase.inconclusive_reason().filter(|_| worst.max(liveness) == Overall::Valid));
     let emptiness = if vacuous.is_some() { Overall::Vacuous } else { Overall::Valid };
     let windows: Vec<(Duration, Duration)> = effects
         .iter()

@@ -56,7 +56,7 @@ pub(super) struct State {
     pub(super) readings: Vec<Reading>,
     copies: Copies,
     /// See [`crate::recording::Recording::statuses`].
-    statuses: BTreeMap<String, Vec<(Duration, i32)>>,
+    pub(super) statuses: BTreeMap<String, Vec<(Duration, i32)>>,
     /// Why the run can't go on.
     error: Option<NoPrograms>,
     pub(super) pace: Pace,

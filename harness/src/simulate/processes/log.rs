@@ -161,6 +161,11 @@ impl LogFile {
         reason
     }
 
+    /// Returns a number that changes whenever the program logs a line.
+    pub(super) fn activity(&self) -> usize {
+        self.read_bytes
+    }
+
     /// What the log says of a program that can't be used: how it ended, or else its last lines.
     pub(super) fn state(&self) -> String {
         match &self.end {

@@ -17,6 +17,7 @@
 //! | `log` | what programs log, in the run's log |
 //! | `floods` | limits on the output of programs |
 //! | `ready` | waits until clients can use the nodes |
+//! | `startup_loops` | ends a run whose programs keep failing during startup |
 //! | `monotonic` | asks nodes for numbers that must never go down |
 //! | `support` | checks whether this machine can run real programs |
 
@@ -32,6 +33,7 @@ mod machine;
 mod monotonic;
 mod pace;
 mod ready;
+mod startup_loops;
 mod support;
 
 use std::time::Duration;

@@ -20,6 +20,9 @@ impl Programs {
     /// phase that begins at once waits for none.
     pub(crate) fn await_all(&self, case: &Case, net: &Net) {
         if case.start_ms > 0 {
+            if case.deployment().is_described() {
+                spawn_local(self.clone().watch_startup_loops(Duration::from_millis(case.start_ms)));
+            }
             for node in case.deployment().asked(&case.nodes) {
                 spawn_local(self.clone().await_one(case.clone(), net.clone(), node));
             }

@@ -1,0 +1,183 @@
+//! Checks that a run answered enough requests to count as a pass.
+//!
+//! A consistency checker only sees successful operations, so a system that hardly responds never contradicts it. Only the main phase
+//! counts here, because setup operations and final reads are retried until they succeed.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use netsplit_checker::{Evidence, History, Operation, Outcome, Verdict};
+
+use super::{Judged, answered};
+use crate::plan::case::Case;
+use crate::untrusted::shown;
+
+/// Minimum number of timeouts for a finding.
+const MIN_TIMEOUTS: usize = 3;
+
+/// Minimum number of requests for which a success rate is meaningful. Shrunk runs usually have fewer.
+const MIN_REQUESTS: usize = 10;
+
+/// A run in which fewer requests succeed is inconclusive.
+const MIN_SUCCESS_PERCENT: usize = 10;
+
+/// Without faults, at least this many reads must succeed. Writes get no such bound, because conflicts and quotas can reject most of them.
+const MIN_FAULT_FREE_READ_PERCENT: usize = 50;
+
+/// The operations of a run's main phase.
+pub(super) struct MainPhase<'h> {
+    operations: Vec<Operation<'h>>,
+    deadline: Duration,
+    conditions: Conditions,
+}
+
+/// The circumstances that can excuse a failed request.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Conditions {
+    /// Nothing excuses it.
+    Ideal,
+    /// No fault was injected, but slow links or a busy host can cause timeouts.
+    Slow,
+    Faults,
+}
+
+impl<'h> MainPhase<'h> {
+    pub(super) fn of(case: &Case, history: &'h History) -> MainPhase<'h> {
+        let phase = Duration::from_millis(case.start_ms)..Duration::from_millis(case.length_ms);
+        let mut operations = history.operations().unwrap_or_default();
+        operations.retain(|operation| phase.contains(&operation.invocation.time));
+        let conditions = if !answered::is_fault_free(case) {
+            Conditions::Faults
+        } else if answered::has_fast_links(case) && !case.cannot_repeat() {
+            Conditions::Ideal
+        } else {
+            Conditions::Slow
+        };
+        MainPhase { operations, deadline: Duration::from_millis(case.deadline_ms), conditions }
+    }
+
+    /// Returns a finding if most operations of one type timed out although nothing was wrong.
+    pub(super) fn finding(&self) -> Option<Judged> {
+        let (f, total, timeouts) = self.mostly_timed_out().filter(|_| self.conditions == Conditions::Ideal)?;
+        let (first, deadline) = (timeouts[0].index(), humantime::format_duration(self.deadline));
+        let evidence = Evidence {
+            anomaly: "unanswered".into(),
+            summary: format!("{} of {total} `{f}` requests timed out, although no fault was injected", timeouts.len()),
+            operations: timeouts.iter().take(10).map(Operation::index).collect(),
+            culprit: Some(first),
+            steps: vec![
+                format!("#{first} is the first request that got no response within {deadline}."),
+                "The system drops these requests, is blocked, or needs longer than the clients' `deadline`.".to_owned(),
+            ],
+            ..Evidence::default()
+        };
+        Some(Judged { checker: answered::CHECKER.into(), verdict: Verdict::Invalid(vec![evidence]) })
+    }
+
+    /// Returns the reason if too few requests succeeded to conclude anything from a pass.
+    pub(super) fn inconclusive_reason(&self) -> Option<String> {
+        let has_faults = self.conditions == Conditions::Faults;
+        let all: Vec<&Operation<'_>> = self.operations.iter().collect();
+        let reads: Vec<&Operation<'_>> = self.operations.iter().filter(|operation| operation.f() == "read").collect();
+        let min_read_percent = if has_faults { MIN_SUCCESS_PERCENT } else { MIN_FAULT_FREE_READ_PERCENT };
+        let shortfall =
+            shortfall("requests", &all, MIN_SUCCESS_PERCENT).or_else(|| shortfall("reads", &reads, min_read_percent));
+        if has_faults {
+            return shortfall.map(|reason| format!("{reason}. Try fewer or shorter faults, or a longer run"));
+        }
+        shortfall.or_else(|| {
+            let (f, total, timeouts) = self.mostly_timed_out()?;
+            Some(format!("{} of {total} `{f}` requests timed out, so the run is inconclusive", timeouts.len()))
+        })
+    }
+
+    /// Returns the first operation type that timed out more often than not, with its number of operations and its timeouts.
+    fn mostly_timed_out(&self) -> Option<(&str, usize, Vec<Operation<'h>>)> {
+        let mut by_type: BTreeMap<&str, (usize, Vec<Operation<'h>>)> = BTreeMap::new();
+        for operation in &self.operations {
+            let (total, timeouts) = by_type.entry(operation.f()).or_default();
+            *total += 1;
+            timeouts.extend(answered::timed_out(operation, self.deadline).then_some(*operation));
+        }
+        let mut types = by_type.into_iter().map(|(f, (total, timeouts))| (f, total, timeouts));
+        types.find(|(_, total, timeouts)| timeouts.len() >= MIN_TIMEOUTS && 2 * timeouts.len() > *total)
+    }
+}
+
+/// Describes `operations` if fewer than `min_percent` of them succeeded.
+fn shortfall(noun: &str, operations: &[&Operation<'_>], min_percent: usize) -> Option<String> {
+    let total = operations.len();
+    let succeeded = operations.iter().filter(|operation| matches!(operation.outcome(), Outcome::Ok(_))).count();
+    if total < MIN_REQUESTS || succeeded * 100 >= total * min_percent {
+        return None;
+    }
+    let error = operations.iter().find_map(|operation| operation.completion?.error.as_deref());
+    let error = error.map(|error| format!("; the first error was: {}", shown(error, 200))).unwrap_or_default();
+    Some(format!(
+        "only {succeeded} of {total} {noun} succeeded ({}%), and a conclusive run needs {min_percent}%{error}",
+        succeeded * 100 / total
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use netsplit_checker::{Actor, Event, Kind, Value};
+
+    use super::*;
+
+    const DEADLINE: Duration = Duration::from_secs(1);
+
+    /// A number of operations of one type that end alike, and their duration.
+    type Group = (usize, &'static str, Kind, Duration);
+
+    fn verdict(conditions: Conditions, groups: &[Group]) -> &'static str {
+        let mut history = History::default();
+        for &(_, f, end, duration) in groups.iter().flat_map(|group| std::iter::repeat_n(group, group.0)) {
+            let process = Actor::Process(history.events.len() as u64);
+            for (kind, time) in [(Kind::Invoke, Duration::ZERO), (end, duration)] {
+                let (index, process) = (history.events.len() as u64, process.clone());
+                let (key, value) = (Value::Nil, Value::Nil);
+                history.events.push(Event {
+                    index,
+                    time,
+                    process,
+                    node: None,
+                    kind,
+                    f: f.into(),
+                    key,
+                    value,
+                    error: None,
+                });
+            }
+        }
+        let phase = MainPhase { operations: history.operations().unwrap(), deadline: DEADLINE, conditions };
+        match (phase.finding(), phase.inconclusive_reason()) {
+            (Some(_), _) => "finding",
+            (None, Some(_)) => "inconclusive",
+            (None, None) => "pass",
+        }
+    }
+
+    #[test]
+    fn the_verdict_depends_on_the_share_of_failures_and_on_what_excuses_them() {
+        let ok = |count, f| (count, f, Kind::Ok, Duration::ZERO);
+        let error = |count, f| (count, f, Kind::Fail, Duration::ZERO);
+        let timeout = |count, f| (count, f, if f == "read" { Kind::Fail } else { Kind::Info }, DEADLINE);
+        for (groups, expected) in [
+            (vec![ok(90, "write"), ok(10, "read"), timeout(11, "read")], ["finding", "inconclusive", "pass"]),
+            (vec![ok(90, "read"), ok(2, "write"), timeout(3, "write")], ["finding", "inconclusive", "pass"]),
+            (vec![ok(10, "read"), timeout(10, "read")], ["pass"; 3]),
+            (vec![ok(90, "write"), ok(10, "read"), error(11, "read")], ["inconclusive", "inconclusive", "pass"]),
+            (vec![ok(90, "write"), ok(1, "read"), error(30, "read")], ["inconclusive"; 3]),
+            (vec![ok(20, "read"), error(80, "cas")], ["pass"; 3]),
+            (vec![ok(9, "txn"), error(91, "txn")], ["inconclusive"; 3]),
+            (vec![ok(10, "txn"), error(90, "txn")], ["pass"; 3]),
+            // Shrunk runs are too small for a share to mean anything.
+            (vec![timeout(2, "write"), error(5, "read")], ["pass"; 3]),
+        ] {
+            let found = [Conditions::Ideal, Conditions::Slow, Conditions::Faults]
+                .map(|conditions| verdict(conditions, &groups));
+            assert_eq!(found, expected, "{groups:?}");
+        }
+    }
+}
