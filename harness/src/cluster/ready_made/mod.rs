@@ -170,6 +170,14 @@ mod tests {
     }
 
     #[test]
+    fn only_a_cluster_with_sentinels_is_explained_by_them() {
+        for ready_made in READY_MADE {
+            let mentions = |text: &str| text.to_lowercase().contains("sentinel");
+            assert_eq!(mentions(&format!("{:?}", ready_made.story)), mentions(ready_made.text), "{}", ready_made.name);
+        }
+    }
+
+    #[test]
     fn what_breaks_is_beside_what_holds() {
         for failure in READY_MADE.iter().flat_map(|one| one.story.failures) {
             assert!(failure.variant.is_none_or(|name| READY_MADE.iter().any(|one| one.name == name)));
