@@ -1,168 +1,169 @@
 //! Proves that a loop cannot end unless another thread changes memory, as in `while (!stop) rounds++`.
 //!
-//! The proof is a taint analysis of one round. Every register and memory byte that differs after the round is tainted, and so is everything
-//! computed from a tainted value. If no branch and no address depends on a tainted value, every later round takes the same path. Anything
-//! that the analysis does not understand makes the proof fail.
+//! The proof executes rounds of the loop by single-stepping, and undoes them afterwards. A value that differs after a round is
+//! [tainted](Taint), and so is everything computed from it. Both sides of a branch on a tainted value are executed. If every path comes back
+//! to the first instruction with all untainted values unchanged, the loop is endless whatever the tainted values are. Anything that the
+//! analysis does not understand makes the proof fail.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use iced_x86::{
-    Decoder, DecoderOptions, FlowControl, Instruction, InstructionInfoFactory, Mnemonic, OpAccess, Register,
-    UsedMemory, UsedRegister,
-};
+use iced_x86::InstructionInfoFactory;
+use nix::libc;
+use nix::sys::ptrace;
+use nix::unistd::Pid;
 
 use crate::engine::memory::Memory;
 use crate::engine::processor::Registers;
+use crate::engine::sys::{self, Stop, Until};
+use crate::engine::taint::{Step, Taint};
 
-/// One round of a loop, recorded by single-stepping.
-pub(crate) struct Round {
-    steps: Vec<Step>,
-    /// The bytes that the round writes, with their values before the round.
-    written: BTreeMap<u64, u8>,
+/// The proof gives up after this many instructions.
+const MAX_STEPS: usize = 2000;
+
+/// A point in a loop: the stack pointer and the instruction pointer.
+pub(crate) type Point = (u64, u64);
+
+/// A loop that only another thread can end.
+#[derive(Debug)]
+pub(crate) struct EndlessLoop {
+    /// The points that every round passes exactly once.
+    pub(crate) points: BTreeSet<Point>,
+    /// The address and size of each memory operand that could end the loop.
+    pub(crate) inputs: BTreeSet<(u64, usize)>,
 }
 
-struct Step {
-    instruction: Instruction,
-    registers: Vec<UsedRegister>,
-    /// Each memory operand with its address.
-    memory: Vec<(UsedMemory, u64)>,
+/// Why there is no proof.
+#[derive(Debug)]
+pub(crate) enum Unproven {
+    MayEnd,
+    /// The thread was killed meanwhile.
+    Ended(Stop),
 }
 
-#[derive(Clone, Default, PartialEq)]
-struct Taint {
-    registers: BTreeSet<Register>,
-    flags: u32,
-    bytes: BTreeSet<u64>,
+/// A path through the loop that has been executed up to `registers`.
+#[derive(Clone)]
+struct Path {
+    registers: Registers,
+    taint: Taint,
+    points: Vec<Point>,
+    /// The length of the undo log at this point.
+    writes: usize,
 }
 
-/// Returns the shortest period with which the instructions of `path` repeat, if they repeat at least once.
-pub(crate) fn period(path: &[Registers]) -> Option<usize> {
-    let repeats = |period| path.iter().zip(&path[period..]).all(|(a, b)| (a.rip, a.rsp) == (b.rip, b.rsp));
-    (1..=path.len() / 2).find(|&period| repeats(period))
+struct Explorer {
+    tid: Pid,
+    start: Registers,
+    /// The previous contents of the memory that the current path has written.
+    undo_log: Vec<(u64, Vec<u8>)>,
+    steps_left: usize,
+    factory: InstructionInfoFactory,
 }
 
-impl Round {
-    pub(crate) fn new() -> Round {
-        Round { steps: Vec::new(), written: BTreeMap::new() }
-    }
-
-    /// Records the instruction that a thread is about to execute. Returns `None` if the instruction cannot be analyzed.
-    pub(crate) fn record(&mut self, memory: Memory, registers: &Registers) -> Option<()> {
-        use Mnemonic::{Cpuid, Rdpid, Rdrand, Rdseed, Rdtsc, Rdtscp, Syscall};
-        let code = memory.read::<15>(registers.rip).ok()?;
-        let instruction = Decoder::with_ip(64, &code, registers.rip, DecoderOptions::NONE).decode();
-        let has_outside_input =
-            matches!(instruction.mnemonic(), Cpuid | Rdpid | Rdrand | Rdseed | Rdtsc | Rdtscp | Syscall);
-        if instruction.is_invalid() || instruction.is_string_instruction() || has_outside_input {
-            return None;
+/// Tries to prove that a stopped thread is in an endless loop. The thread's registers and memory are unchanged afterwards.
+pub(crate) fn prove_endless(tid: Pid, start: Registers) -> Result<EndlessLoop, Unproven> {
+    let factory = InstructionInfoFactory::new();
+    let mut explorer = Explorer { tid, start, undo_log: Vec::new(), steps_left: MAX_STEPS, factory };
+    let mut taint = Taint::default();
+    let result = loop {
+        let assumed = taint.clone();
+        match explorer.explore(&mut taint) {
+            Ok(_) if taint != assumed => {}
+            result => break result,
         }
-        let mut factory = InstructionInfoFactory::new();
-        let info = factory.info(&instruction);
-        let mut operands = Vec::new();
-        for &operand in info.used_memory() {
-            let address = operand.virtual_address(0, |register, _, _| value(registers, register))?;
-            let size = Some(operand.memory_size().size()).filter(|&size| size > 0)?;
-            if writes(operand.access()) {
-                for (address, byte) in (address..).zip(memory.bytes(address, size).ok()?) {
-                    self.written.entry(address).or_insert(byte);
-                }
+    };
+    explorer.undo(0);
+    // This fails only if the thread was killed, which the next wait reports.
+    let _ = ptrace::setregs(tid, start);
+    result
+}
+
+impl Explorer {
+    /// Executes every path of one round under the assumption `taint`, and adds to `taint` what the paths change.
+    fn explore(&mut self, taint: &mut Taint) -> Result<EndlessLoop, Unproven> {
+        let mut pending = vec![Path { registers: self.start, taint: taint.clone(), points: Vec::new(), writes: 0 }];
+        let (mut common, mut inputs) = (None::<BTreeSet<Point>>, BTreeSet::new());
+        while let Some(mut path) = pending.pop() {
+            self.undo(path.writes);
+            while path.points.is_empty() || point(&path.registers) != point(&self.start) {
+                self.step(&mut path, &mut pending, &mut inputs)?;
             }
-            operands.push((operand, address));
+            taint.merge(&path.taint);
+            taint.add_changed_registers(&self.start, &path.registers);
+            taint.add_bytes(self.changed_bytes());
+            let once = visited_once(path.points);
+            common = Some(common.map_or_else(|| once.clone(), |common| &common & &once));
         }
-        self.steps.push(Step { instruction, registers: info.used_registers().to_vec(), memory: operands });
-        Some(())
+        inputs.retain(|&(address, size)| !taint.has_memory(address, size));
+        Ok(EndlessLoop { points: common.unwrap_or_default(), inputs })
     }
 
-    /// Returns whether the loop repeats forever, given the registers before and after the round. The thread must still be at the end of the
-    /// round.
-    pub(crate) fn is_endless(&self, memory: Memory, before: &Registers, after: &Registers) -> bool {
-        let changed_registers = Register::values()
-            .filter(|register| register.is_gpr64() && value(before, *register) != value(after, *register));
-        let changed_bytes = self.written.iter().filter(|&(&address, &byte)| memory.read(address) != Ok([byte]));
-        let mut taint = Taint {
-            registers: changed_registers.collect(),
-            flags: if before.eflags == after.eflags { 0 } else { u32::MAX },
-            bytes: changed_bytes.map(|(&address, _)| address).collect(),
-        };
-        // Taint may need several rounds to reach a branch.
+    /// Advances `path` by one instruction. At a tainted branch, the other side is added to `pending`.
+    fn step(
+        &mut self,
+        path: &mut Path,
+        pending: &mut Vec<Path>,
+        inputs: &mut BTreeSet<(u64, usize)>,
+    ) -> Result<(), Unproven> {
+        self.steps_left = self.steps_left.checked_sub(1).ok_or(Unproven::MayEnd)?;
+        let memory = Memory(self.tid);
+        let step = Step::decode(&mut self.factory, memory, &path.registers).ok_or(Unproven::MayEnd)?;
+        path.points.push(point(&path.registers));
+        if let Some([taken, not_taken]) = path.taint.undecided_branch(&step) {
+            let registers = Registers { rip: taken, ..path.registers };
+            pending.push(Path { registers, writes: self.undo_log.len(), ..path.clone() });
+            path.registers.rip = not_taken;
+            return Ok(());
+        }
+        if !path.taint.propagate(&step) {
+            return Err(Unproven::MayEnd);
+        }
+        inputs.extend(step.reads());
+        for (address, size) in step.writes() {
+            self.undo_log.push((address, memory.bytes(address, size).map_err(|_| Unproven::MayEnd)?));
+        }
+        ptrace::setregs(self.tid, path.registers).map_err(|_| Unproven::MayEnd)?;
         loop {
-            let mut next = taint.clone();
-            if !self.steps.iter().all(|step| next.propagate(step)) {
-                return false;
+            sys::run(self.tid, Until::Step, 0).map_err(|_| Unproven::MayEnd)?;
+            match sys::wait(Some(self.tid)) {
+                Ok((_, Stop::Signal(libc::SIGSTOP))) => {}
+                Ok((_, Stop::Signal(libc::SIGTRAP))) => break,
+                Ok((_, ended @ Stop::Ended(_))) => return Err(Unproven::Ended(ended)),
+                // The instruction faulted. If the program really takes this path, it faults again.
+                _ => return Err(Unproven::MayEnd),
             }
-            next.registers.extend(&taint.registers);
-            next.bytes.extend(&taint.bytes);
-            next.flags |= taint.flags;
-            if next == taint {
-                return before.rip == after.rip;
-            }
-            taint = next;
+        }
+        path.registers = ptrace::getregs(self.tid).map_err(|_| Unproven::MayEnd)?;
+        Ok(())
+    }
+
+    /// Returns the addresses of the bytes that the current path has changed.
+    fn changed_bytes(&self) -> Vec<u64> {
+        // The oldest entry for a byte has its original value, and is inserted last.
+        let entries = self.undo_log.iter().rev().flat_map(|(address, bytes)| (*address..).zip(bytes.iter().copied()));
+        let mut original = BTreeMap::new();
+        original.extend(entries);
+        original.retain(|&address, byte| Memory(self.tid).read(address) != Ok([*byte]));
+        original.into_keys().collect()
+    }
+
+    /// Undoes all writes except the first `kept`.
+    fn undo(&mut self, kept: usize) {
+        for (address, bytes) in self.undo_log.drain(kept..).rev() {
+            // This fails only for read-only memory, which the thread could not write either.
+            let _ = Memory(self.tid).write(address, &bytes);
         }
     }
 }
 
-impl Taint {
-    /// Vector and x87 registers are not recorded, so they always count as tainted.
-    fn has(&self, register: Register) -> bool {
-        let is_constant = register == Register::None || register.is_segment_register() || register.is_ip();
-        !is_constant && (!register.is_gpr() || self.registers.contains(&register.full_register()))
-    }
-
-    /// Applies one instruction. Returns `false` if a tainted value decides a branch or an address.
-    fn propagate(&mut self, Step { instruction, registers, memory }: &Step) -> bool {
-        let bytes = |&(operand, address): &(UsedMemory, u64)| address..address + operand.memory_size().size() as u64;
-        let mut read_bytes = memory.iter().filter(|(operand, _)| operand.access() != OpAccess::Write).flat_map(bytes);
-        let is_tainted = instruction.rflags_read() & self.flags != 0
-            || registers.iter().any(|used| used.access() != OpAccess::Write && self.has(used.register()))
-            || read_bytes.any(|address| self.bytes.contains(&address));
-        if is_tainted && instruction.flow_control() != FlowControl::Next
-            || memory.iter().any(|(operand, _)| self.has(operand.base()) || self.has(operand.index()))
-        {
-            return false;
-        }
-        for used in registers.iter().filter(|used| writes(used.access())) {
-            let register = used.register().full_register();
-            // Pushing a tainted value moves the stack pointer by a constant.
-            let moves_stack = register == Register::RSP && instruction.stack_pointer_increment() != 0;
-            if is_tainted && !moves_stack {
-                self.registers.insert(register);
-            } else if used.access() == OpAccess::Write && used.register().size() >= 4 {
-                self.registers.remove(&register);
-            }
-        }
-        for address in memory.iter().filter(|(operand, _)| writes(operand.access())).flat_map(bytes) {
-            if is_tainted {
-                self.bytes.insert(address);
-            } else {
-                self.bytes.remove(&address);
-            }
-        }
-        // A shift by `cl` leaves the flags unchanged if the count is zero.
-        let may_keep_flags = registers.iter().any(|used| used.register() == Register::CL)
-            && !matches!(instruction.mnemonic(), Mnemonic::Cmp | Mnemonic::Test);
-        if is_tainted {
-            self.flags |= instruction.rflags_modified();
-        } else if !may_keep_flags {
-            self.flags &= !instruction.rflags_modified();
-        }
-        true
-    }
+pub(crate) fn point(registers: &Registers) -> Point {
+    (registers.rsp, registers.rip)
 }
 
-fn writes(access: OpAccess) -> bool {
-    matches!(access, OpAccess::Write | OpAccess::CondWrite | OpAccess::ReadWrite | OpAccess::ReadCondWrite)
-}
-
-/// Returns the value of a 64-bit general register, or the base address of a segment.
-fn value(registers: &Registers, register: Register) -> Option<u64> {
-    let r = registers;
-    let general =
-        [r.rax, r.rcx, r.rdx, r.rbx, r.rsp, r.rbp, r.rsi, r.rdi, r.r8, r.r9, r.r10, r.r11, r.r12, r.r13, r.r14, r.r15];
-    match register {
-        Register::FS => Some(r.fs_base),
-        Register::GS => Some(r.gs_base),
-        _ if register.is_segment_register() => Some(0),
-        _ if register.is_gpr64() => Some(general[register.number()]),
-        _ => None,
+/// Returns the points that occur exactly once.
+pub(crate) fn visited_once(points: impl IntoIterator<Item = Point>) -> BTreeSet<Point> {
+    let mut visits: BTreeMap<Point, usize> = BTreeMap::new();
+    for point in points {
+        *visits.entry(point).or_default() += 1;
     }
+    visits.into_iter().filter(|&(_, count)| count == 1).map(|(point, _)| point).collect()
 }

@@ -3,7 +3,7 @@
 //! | part | file |
 //! |---|---|
 //! | threads in another order, held up at drawn places | `interleave`, `breakpoints`, `program_code`, `instructions` |
-//! | who runs, one thread's turn with its system calls, and threads that wait by spinning | `scheduler`, `turn`, `entry`, `approval`, `spinning`, `endless_loops` |
+//! | who runs, one thread's turn with its system calls, and threads that wait by spinning | `scheduler`, `turn`, `entry`, `approval`, `spinning`, `endless_loops`, `taint` |
 //! | what becomes of each system call | the table in `routes`, and one file for each family |
 //! | calls that need no stop | `direct` |
 //! | reading, writing and waiting for descriptors | `transfer`, `partial`, `poll` |
@@ -79,6 +79,7 @@ mod starts;
 mod sys;
 mod system_files;
 mod table;
+mod taint;
 mod talk;
 mod tasks;
 mod time;

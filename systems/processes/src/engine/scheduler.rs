@@ -10,6 +10,7 @@ use nix::errno::Errno;
 use crate::engine::Engine;
 use crate::engine::counter::WithoutCounter;
 use crate::engine::poll::are_ready;
+use crate::engine::spinning::has_new_input;
 use crate::engine::starts::none_starts;
 use crate::engine::tasks::{Next, ProcessId, Thread, ThreadId, Wait};
 use crate::error::Error;
@@ -104,6 +105,7 @@ impl Engine {
         self.watching.remove(&id);
         let thread = self.thread(id);
         (thread.mask, thread.awaited, thread.wall) = (None, 0, None);
+        thread.spin_inputs.clear();
         let (wait, deadline) = (thread.wait.take(), thread.deadline.take());
         if let Some(deadline) = deadline {
             self.deadlines.remove(&(deadline, id));
@@ -130,7 +132,7 @@ impl Engine {
                     watched.extend(on.iter());
                 }
                 Some(Wait::Until(holds)) if holds(self, id) => ready.push(id),
-                Some(Wait::Spin) if thread.deadline.is_none() => ready.push(id),
+                Some(Wait::Spin) if thread.deadline.is_none() || has_new_input(thread) => ready.push(id),
                 _ => {}
             }
         }

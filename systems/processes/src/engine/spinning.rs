@@ -7,12 +7,15 @@
 //! A long loop, or one that counts its rounds without looking at the count, may take locks on its way. It makes way for a while, each time at
 //! another place, which hangs on the loop alone.
 //!
-//! A loop that tests its count cannot be told from a computation, and no seed determines a point at which to preempt it. So the engine lets
+//! If registers change from round to round, [`crate::engine::endless_loops`] may still prove that the loop cannot end by itself. Such a loop
+//! makes way in the same manner, and also continues as soon as the memory that it reads has changed.
+//!
+//! Any other loop cannot be told from a computation, and no seed determines a point at which to preempt it. So the engine lets
 //! it run. Only when it is halfway to being killed for [`Bounds::silence`](crate::Bounds::silence) does the engine preempt it, and report that
 //! the run may not replay.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use nix::libc;
@@ -20,11 +23,11 @@ use nix::sys::ptrace;
 use nix::unistd::Pid;
 
 use crate::engine::Engine;
-use crate::engine::endless_loops::{Round, period};
+use crate::engine::endless_loops::{Point, Unproven, point, prove_endless, visited_once};
 use crate::engine::memory::Memory;
 use crate::engine::processor::{PAUSE, RESUME, Registers, reads_flags};
 use crate::engine::sys::{self, Stop, Until};
-use crate::engine::tasks::{ThreadId, Wait};
+use crate::engine::tasks::{Thread, ThreadId, Wait};
 use crate::engine::turn::survives;
 use crate::error::Error;
 
@@ -100,16 +103,16 @@ impl Engine {
             }
             let now = registers(tid)?;
             if !is_alike(memory, &now, &path[step % round]) {
-                return self.look_at_changing_loop(id, &[&path[..], &path].concat(), silent_for);
+                return self.look_at_changing_loop(id, &path, silent_for);
             }
             counts |= now != path[step % round];
         }
         // A floating-point or SIMD computation may leave all general registers unchanged.
         if vector_registers(tid)? != vectors {
-            return self.look_at_changing_loop(id, &[&path[..], &path].concat(), silent_for);
+            return self.look_at_changing_loop(id, &path, silent_for);
         }
         if counts || round > LONGEST_LOOP {
-            return self.make_way_in(id, &path, silent_for);
+            return self.make_way_in(id, visited_once(path.iter().map(point)), silent_for);
         }
         // Who does not have to wait never comes to the instruction that is made for this.
         let places = || path.iter().map(|registers| registers.rip);
@@ -130,23 +133,25 @@ impl Engine {
 
     /// Handles a thread whose registers change from round to round of `path`. It makes way if the changes cannot end its loop.
     fn look_at_changing_loop(&mut self, id: ThreadId, path: &[Registers], silent_for: Duration) -> Result<Led, Error> {
-        let Some(period) = period(path) else { return Ok(self.make_way(id, silent_for)) };
         let tid = self.threads[&id].tid;
-        let (mut round, mut path) = (Round::new(), Vec::new());
-        for _ in 0..period {
-            let now = registers(tid)?;
-            if round.record(Memory(tid), &now).is_none() {
-                return Ok(self.make_way(id, silent_for));
-            }
-            path.push(now);
-            if let stopped @ Led::Stopped(..) = self.lead(id, 1)? {
-                return Ok(stopped);
-            }
+        let start = registers(tid)?;
+        if !path.iter().any(|before| point(before) == point(&start)) {
+            return Ok(self.make_way(id, silent_for));
         }
-        if round.is_endless(Memory(tid), &path[0], &registers(tid)?) {
-            return self.make_way_in(id, &path, silent_for);
+        // A breakpoint would look like a completed step.
+        sys::set_breakpoints(tid, &[]);
+        self.thread(id).breakpoints = 0;
+        let endless = match prove_endless(tid, start) {
+            Ok(endless) => endless,
+            Err(Unproven::MayEnd) => return Ok(self.make_way(id, silent_for)),
+            Err(Unproven::Ended(stop)) => return Ok(Led::Stopped(tid, stop)),
+        };
+        let led = self.make_way_in(id, endless.points, silent_for)?;
+        if matches!(led, Led::Waits) {
+            let read = |(address, size)| Some((address, Memory(tid).bytes(address, size).ok()?));
+            self.thread(id).spin_inputs = endless.inputs.into_iter().filter_map(read).collect();
         }
-        Ok(self.make_way(id, silent_for))
+        Ok(led)
     }
 
     /// A thread came to a breakpoint, or waits there: says whether it spins still.
@@ -213,21 +218,24 @@ impl Engine {
         self.let_others_run(id)
     }
 
-    /// A thread stands at the first of these steps of its loop. At first it makes way in the outermost function, which holds the fewest locks.
-    fn make_way_in(&mut self, id: ThreadId, path: &[Registers], silent_for: Duration) -> Result<Led, Error> {
-        let mut visits: BTreeMap<_, Vec<usize>> = BTreeMap::new();
-        for (step, registers) in path.iter().enumerate() {
-            visits.entry((Reverse(registers.rsp), registers.rip)).or_default().push(step);
-        }
-        let once: Vec<usize> = visits.into_values().filter(|steps| steps.len() == 1).flatten().collect();
-        let Some(nth) = (self.threads[&id].ways * STRIDE).checked_rem(once.len()) else {
+    /// Lets a thread make way at one of the `points` that each round of its loop passes. The first choice is in the outermost function, which
+    /// holds the fewest locks.
+    fn make_way_in(&mut self, id: ThreadId, points: BTreeSet<Point>, silent_for: Duration) -> Result<Led, Error> {
+        let mut points = Vec::from_iter(points);
+        points.sort_by_key(|&(rsp, rip)| (Reverse(rsp), rip));
+        let Some(nth) = (self.threads[&id].ways * STRIDE).checked_rem(points.len()) else {
             return Ok(self.make_way(id, silent_for));
         };
-        self.thread(id).ways += 1;
-        Ok(match self.lead(id, once[nth])? {
-            Led::On => self.let_others_run(id),
-            stopped => stopped,
-        })
+        for _ in 0..=LONGEST_LOOP * MAX_LOOKS as usize {
+            if point(&registers(self.threads[&id].tid)?) == points[nth] {
+                self.thread(id).ways += 1;
+                return Ok(self.let_others_run(id));
+            }
+            if let stopped @ Led::Stopped(..) = self.lead(id, 1)? {
+                return Ok(stopped);
+            }
+        }
+        Ok(Led::On)
     }
 
     fn let_others_run(&mut self, id: ThreadId) -> Led {
@@ -261,6 +269,12 @@ impl Engine {
         let others = self.node_threads(thread.node).any(|(other, thread)| other != id && acts(&thread.wait));
         others || !self.processes[&thread.process].timers.is_empty()
     }
+}
+
+/// Returns whether another thread has changed the memory that could end this thread's loop.
+pub(crate) fn has_new_input(thread: &Thread) -> bool {
+    let memory = Memory(thread.tid);
+    thread.spin_inputs.iter().any(|(address, bytes)| memory.bytes(*address, bytes.len()).as_ref() != Ok(bytes))
 }
 
 /// Whether a thread is where it was, but for flags that its next instruction does not look at: adding to a counter sets them.

@@ -78,6 +78,8 @@ pub(crate) struct Thread {
     pub(crate) filter: Option<Changed>,
     /// Where it waits by spinning.
     pub(crate) spin: Option<Spin>,
+    /// The addresses and contents of the memory that could end its endless loop, while it makes way.
+    pub(crate) spin_inputs: Vec<(u64, Vec<u8>)>,
     /// How often in a row the engine looked at it since it was silent.
     pub(crate) looks: u32,
     /// How often it made way in a loop.
@@ -306,6 +308,7 @@ impl Thread {
             synced: false,
             filter: None,
             spin: None,
+            spin_inputs: Vec::new(),
             looks: 0,
             ways: 0,
             breakpoints: 0,

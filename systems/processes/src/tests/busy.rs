@@ -92,7 +92,7 @@ fn run_loop(name: &str, silence: Duration) -> Option<(String, bool)> {
 
 #[test]
 fn a_loop_that_only_another_thread_can_end_makes_way() {
-    for name in ["register counter", "memory counter"] {
+    for name in ["register counter", "memory counter", "branching counter"] {
         let Some(outcome) = run_loop(name, Bounds::default().silence) else { return };
         assert_eq!(outcome, ("stop: 1\n".to_owned(), false), "{name}");
     }
@@ -100,7 +100,7 @@ fn a_loop_that_only_another_thread_can_end_makes_way() {
 
 #[test]
 fn a_computation_is_not_preempted() {
-    for name in ["floating point", "slow bits"] {
+    for name in ["floating point", "slow bits", "bounded spin"] {
         let Some(outcome) = run_loop(name, Bounds::default().silence) else { return };
         assert_eq!(outcome, ("stop: 0\n".to_owned(), false), "{name}");
     }

@@ -20,9 +20,13 @@ int main(int count, char **arguments) {
     double sum = 0;
     if (!strcmp(arguments[1], "register counter")) while (!stop) asm volatile("incq %0" : "+r"(local));
     if (!strcmp(arguments[1], "memory counter")) while (!stop) rounds++;
+    if (!strcmp(arguments[1], "branching counter")) while (!stop) if (++local % 1000 == 0) rounds++;
+    if (!strcmp(arguments[1], "bounded spin")) while (!stop && ++rounds < 50000000);
     if (!strcmp(arguments[1], "tested counter")) while (!stop && ++rounds != -1);
     if (!strcmp(arguments[1], "floating point")) while (!stop && sum < 5e7) sum += 1;
     if (!strcmp(arguments[1], "slow bits")) while (!stop && !(local >> 35)) asm volatile("addq $256, %0" : "+r"(local));
+    // Rounds that the engine executes on trial must leave no trace.
     printf("stop: %d\n", stop);
+    if (!strcmp(arguments[1], "branching counter") && rounds != local / 1000) puts("the counters disagree");
     pthread_join(thread, 0);
 }
