@@ -11,6 +11,8 @@ use std::os::unix::net::UnixStream;
 use nix::errno::Errno;
 use nix::sys::socket::{MsgFlags, recv};
 
+use crate::engine::sockets::control::IpHeader;
+
 /// What Linux lets wait, with what it adds to each for itself.
 const ROOM_BYTES: usize = 212_992;
 const HEAD_BYTES: usize = 768;
@@ -29,6 +31,7 @@ pub(crate) struct Message {
     pub(crate) from: Vec<u8>,
     /// Where it arrived.
     pub(crate) to: Option<SocketAddr>,
+    pub(crate) header: IpHeader,
     pub(crate) bytes: Vec<u8>,
 }
 

@@ -16,7 +16,6 @@ use crate::engine::partial::Partial;
 use crate::engine::poll::is_ready;
 use crate::engine::sockets::places::{Header, Places};
 use crate::engine::sockets::ports::{Role, Socket};
-use crate::engine::sockets::udp::MAX_DATAGRAM_BYTES;
 use crate::engine::sockets::unix;
 use crate::engine::tasks::{After, Wait, Watched};
 
@@ -25,9 +24,6 @@ const FITS_BYTES: usize = 32 << 10;
 
 /// The engine moves so much at a time.
 const CHUNK_BYTES: usize = 64 << 10;
-
-/// The maximum number of datagrams that one call with `UDP_SEGMENT` may send.
-const MAX_SEGMENTS: usize = 64;
 
 impl Engine {
     pub(crate) fn handle_message(&mut self, call: &Call) -> Result<Action, Fault> {
@@ -281,28 +277,7 @@ impl Engine {
             return self.ask_netlink(call, inode, &bytes);
         }
         let to = places.peer(call.memory(), family)?;
-        let default_size = self.sockets.by_inode[&inode].options.number(libc::IPPROTO_UDP, libc::UDP_SEGMENT) as usize;
-        let segment_size = places.segment_size(call.memory())?.unwrap_or(default_size);
-        if segment_size == 0 || bytes.len() <= segment_size || bytes.len() > MAX_DATAGRAM_BYTES {
-            return self.send_datagram(call, inode, to, bytes);
-        }
-        if bytes.len() > segment_size * MAX_SEGMENTS {
-            return Err(Errno::EINVAL.into());
-        }
-        for (index, segment) in bytes.chunks(segment_size).enumerate() {
-            // The segments leave together, so a refusal of the first segment fails only the next call.
-            if index == 0
-                || !self
-                    .sockets
-                    .by_inode
-                    .get_mut(&inode)
-                    .and_then(Socket::inbox)
-                    .is_some_and(|inbox| inbox.has_failed())
-            {
-                self.send_datagram(call, inode, to, segment.to_vec())?;
-            }
-        }
-        Ok(bytes.len())
+        self.send_datagram(call, inode, to, &bytes, &places.control(call.memory())?)
     }
 
     /// Gives the program the message that came first; `None` if there is none.
@@ -318,13 +293,12 @@ impl Engine {
         }
         let copy: Rc<OwnedFd> = self.copy(call, call.int(0))?;
         let socket = self.sockets.by_inode.get_mut(&inode).ok_or(Errno::EBADF)?;
-        let tells_place = socket.tells_place();
         let inbox = socket.inbox().ok_or(Errno::EBADF)?;
         let message = if flags & libc::MSG_PEEK != 0 { inbox.first().cloned() } else { inbox.pop(&copy) };
         let Some(message) = message else { return Ok(None) };
         let kept = message.bytes.len().min(places.length());
         places.write(call.memory(), 0, &message.bytes[..kept])?;
-        places.describe(call.memory(), &message, tells_place)?;
+        places.describe(call.memory(), &message, &socket.options)?;
         let whole = flags & libc::MSG_TRUNC != 0;
         Ok(Some(if whole { message.bytes.len() } else { kept }))
     }

@@ -8,12 +8,13 @@
 //! | `connect` | how a connection is opened |
 //! | `loopback` | connections within a node |
 //! | `messages`, `places` | `send` and `recv` |
-//! | `udp`, `netlink`, `inbox` | messages with borders |
+//! | `udp`, `netlink`, `inbox`, `control` | messages with borders |
 //! | `interfaces` | what `ioctl` tells of them |
 //! | `unix` | private addresses of Unix sockets |
 
 pub(crate) mod addresses;
 mod connect;
+mod control;
 pub(crate) mod inbox;
 mod interfaces;
 pub(crate) mod loopback;

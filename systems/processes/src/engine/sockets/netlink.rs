@@ -7,6 +7,7 @@ use nix::libc;
 
 use crate::engine::Engine;
 use crate::engine::calls::{Call, Fault};
+use crate::engine::sockets::control::IpHeader;
 use crate::engine::sockets::inbox::Message;
 use crate::engine::sockets::ports::Socket;
 
@@ -65,7 +66,7 @@ impl Engine {
         let bytes = listed.into_iter().chain([end]).flatten().collect();
         let kernel = [&(libc::AF_NETLINK as u16).to_le_bytes()[..], &[0; 10]].concat();
         let inbox = self.sockets.by_inode.get_mut(&inode).and_then(Socket::inbox).ok_or(Errno::EBADF)?;
-        inbox.push(Message { from: kernel, to: None, bytes });
+        inbox.push(Message { from: kernel, to: None, header: IpHeader::default(), bytes });
         Ok(question.len())
     }
 

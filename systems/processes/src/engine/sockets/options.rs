@@ -42,7 +42,7 @@ const JOINS: [(i32, i32); 4] = [
 const MCAST_JOIN_GROUP: i32 = 42;
 
 /// What Linux answers before anybody sets them: tcp(7), ip(7), socket(7).
-const DEFAULTS: [((i32, i32), i32); 8] = [
+const DEFAULTS: [((i32, i32), i32); 9] = [
     ((libc::SOL_SOCKET, libc::SO_RCVBUF), 131_072),
     ((libc::SOL_SOCKET, libc::SO_SNDBUF), 16384),
     ((libc::SOL_SOCKET, libc::SO_RCVLOWAT), 1),
@@ -51,6 +51,7 @@ const DEFAULTS: [((i32, i32), i32); 8] = [
     ((libc::IPPROTO_TCP, libc::TCP_KEEPINTVL), 75),
     ((libc::IPPROTO_TCP, libc::TCP_KEEPCNT), 9),
     ((libc::IPPROTO_IP, libc::IP_TTL), 64),
+    ((libc::IPPROTO_IPV6, libc::IPV6_UNICAST_HOPS), 64),
 ];
 
 impl Options {

@@ -1,6 +1,6 @@
 //! Where a program has what it sends, and wants what it receives: one buffer, several, or those of a `msghdr`.
 
-use std::net::{IpAddr, SocketAddr};
+use std::net::SocketAddr;
 
 use nix::errno::Errno;
 use nix::libc;
@@ -9,7 +9,9 @@ use syscalls::Sysno as S;
 use crate::engine::calls::Call;
 use crate::engine::memory::Memory;
 use crate::engine::sockets::addresses::{Family, read_address, write_address};
+use crate::engine::sockets::control::encode_received;
 use crate::engine::sockets::inbox::Message;
+use crate::engine::sockets::options::Options;
 
 /// The buffers of one message, and where its peer's address is.
 #[derive(Debug)]
@@ -39,6 +41,9 @@ impl Header {
 
 /// Linux takes no more buffers at once.
 const MOST_PARTS: u64 = 1024;
+
+/// The default of `net.core.optmem_max`.
+const MAX_CONTROL_BYTES: u64 = 20480;
 
 impl Places {
     pub(crate) fn of(call: &Call) -> Result<Places, Errno> {
@@ -113,25 +118,13 @@ impl Places {
         read_address(memory, self.name, u64::from(self.name_length), family)
     }
 
-    /// Returns the datagram size from a `UDP_SEGMENT` control message, if there is one.
-    pub(crate) fn segment_size(&self, memory: Memory) -> Result<Option<usize>, Errno> {
-        const CMSG_HEADER_BYTES: u64 = 16;
-        let Some(header) = self.header.filter(|_| self.has_control) else { return Ok(None) };
-        let (start, length) = (memory.word(header + Header::CONTROL)?, memory.word(header + Header::CONTROL_LENGTH)?);
-        let mut offset = 0;
-        while offset + CMSG_HEADER_BYTES <= length {
-            let cmsg = start.wrapping_add(offset);
-            let cmsg_len = memory.word(cmsg)?;
-            if !(CMSG_HEADER_BYTES..=length - offset).contains(&cmsg_len) || cmsg_len > u64::from(u32::MAX) {
-                return Err(Errno::EINVAL);
-            }
-            if (memory.half(cmsg + 8)? as i32, memory.half(cmsg + 12)? as i32) == (libc::IPPROTO_UDP, libc::UDP_SEGMENT)
-            {
-                return Ok(Some(u16::from_le_bytes(memory.read(cmsg + CMSG_HEADER_BYTES)?).into()));
-            }
-            offset += cmsg_len.next_multiple_of(8);
+    /// Returns the control messages that the program sends.
+    pub(crate) fn control(&self, memory: Memory) -> Result<Vec<u8>, Errno> {
+        let Some(header) = self.header.filter(|_| self.has_control) else { return Ok(Vec::new()) };
+        match memory.word(header + Header::CONTROL_LENGTH)? {
+            length @ ..=MAX_CONTROL_BYTES => memory.bytes(memory.word(header + Header::CONTROL)?, length as usize),
+            _ => Err(Errno::ENOBUFS),
         }
-        Ok(None)
     }
 
     /// A connection does not say who sent what it has.
@@ -140,16 +133,16 @@ impl Places {
     }
 
     /// Says from whom the message is, whether it was cut off, and where it arrived if the program wants to know.
-    pub(crate) fn describe(&self, memory: Memory, message: &Message, tells_place: bool) -> Result<(), Errno> {
+    pub(crate) fn describe(&self, memory: Memory, message: &Message, options: &Options) -> Result<(), Errno> {
         write_address(memory, self.name, self.name_length_at, self.name_length, &message.from)?;
         let Some(header) = self.header else { return Ok(()) };
+        let (address, room) = (memory.word(header + Header::CONTROL)?, memory.word(header + Header::CONTROL_LENGTH)?);
+        let (control, truncated) = encode_received(options, message, if address == 0 { 0 } else { room as usize });
         let flags = if message.bytes.len() > self.length() { libc::MSG_TRUNC } else { 0 };
+        let flags = if truncated { flags | libc::MSG_CTRUNC } else { flags };
         memory.write(header + Header::FLAGS, &flags.to_le_bytes())?;
-        let place = message.to.filter(|_| tells_place).map(|to| control(to.ip())).unwrap_or_default();
-        let room = memory.word(header + Header::CONTROL_LENGTH)? as usize;
-        let place = if place.len() <= room { place } else { Vec::new() };
-        memory.write(memory.word(header + Header::CONTROL)?, &place)?;
-        memory.write_words(header + Header::CONTROL_LENGTH, &[place.len() as u64])
+        memory.write(address, &control)?;
+        memory.write_words(header + Header::CONTROL_LENGTH, &[control.len() as u64])
     }
 }
 
@@ -160,22 +153,4 @@ fn parts(memory: Memory, start: u64, count: u64) -> Result<Vec<(u64, usize)>, Er
     let words = memory.bytes(start, count as usize * 16)?;
     let word = |bytes: &[u8]| u64::from_le_bytes(bytes.try_into().expect("8 of 16 bytes"));
     Ok(words.chunks_exact(16).map(|part| (word(&part[..8]), word(&part[8..]) as usize)).collect())
-}
-
-/// The control message that tells to which address a datagram went: `in_pktinfo`, with the number of the interface.
-fn control(ip: IpAddr) -> Vec<u8> {
-    let interface: u32 = if ip.is_loopback() { 1 } else { 2 };
-    let (level, kind, body) = match ip {
-        IpAddr::V4(ip) => {
-            (libc::IPPROTO_IP, libc::IP_PKTINFO, [&interface.to_le_bytes()[..], &ip.octets(), &ip.octets()].concat())
-        }
-        IpAddr::V6(ip) => {
-            (libc::IPPROTO_IPV6, libc::IPV6_PKTINFO, [&ip.octets()[..], &interface.to_le_bytes()].concat())
-        }
-    };
-    let length = 16 + body.len();
-    let mut bytes = (length as u64).to_le_bytes().to_vec();
-    bytes.extend(level.to_le_bytes().into_iter().chain(kind.to_le_bytes()).chain(body));
-    bytes.resize(length.next_multiple_of(8), 0);
-    bytes
 }

@@ -4,9 +4,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::os::fd::AsRawFd;
 
 use nix::errno::Errno;
-use nix::libc::{
-    IP_PKTINFO, IPPROTO_IP, IPPROTO_IPV6, IPV6_RECVPKTINFO, IPV6_V6ONLY, SO_REUSEADDR, SO_REUSEPORT, SOL_SOCKET,
-};
+use nix::libc::{IPPROTO_IPV6, IPV6_V6ONLY, SO_REUSEADDR, SO_REUSEPORT, SOL_SOCKET};
 use nix::sys::socket::{AddressFamily, SockFlag, SockType, bind, socket};
 
 use crate::engine::connections::{Connection, Sockets, State};
@@ -56,11 +54,6 @@ impl Socket {
             Role::Netlink(inbox) => Some(inbox),
             _ => None,
         }
-    }
-
-    /// Whether its program wants to know to which address a datagram went.
-    pub(crate) fn tells_place(&self) -> bool {
-        self.options.is_on(IPPROTO_IP, IP_PKTINFO) || self.options.is_on(IPPROTO_IPV6, IPV6_RECVPKTINFO)
     }
 
     /// Where it is bound.

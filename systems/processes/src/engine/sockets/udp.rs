@@ -7,6 +7,7 @@ use nix::libc;
 
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, Fault};
+use crate::engine::sockets::control::{IpHeader, SendSettings};
 use crate::engine::sockets::inbox::{Inbox, Message};
 use crate::engine::sockets::ports::{Role, Socket};
 use crate::event::Event;
@@ -24,7 +25,10 @@ pub(crate) struct Datagrams {
 }
 
 /// The longest datagram: what IPv4 has room for.
-pub(super) const MAX_DATAGRAM_BYTES: usize = 65507;
+const MAX_DATAGRAM_BYTES: usize = 65507;
+
+/// The maximum number of datagrams that one call with `UDP_SEGMENT` may send.
+const MAX_SEGMENTS: usize = 64;
 
 impl Engine {
     fn datagrams(&mut self, inode: u64) -> Result<&mut Datagrams, Errno> {
@@ -85,7 +89,8 @@ impl Engine {
         call: &Call,
         inode: u64,
         to: Option<SocketAddr>,
-        bytes: Vec<u8>,
+        bytes: &[u8],
+        control: &[u8],
     ) -> Result<usize, Fault> {
         if let Some(error) = self.take_datagram_error(call, inode)? {
             return Err(error.into());
@@ -98,6 +103,14 @@ impl Engine {
         }
         if bytes.len() > MAX_DATAGRAM_BYTES {
             return Err(Errno::EMSGSIZE.into());
+        }
+        let settings = SendSettings::new(&self.sockets.by_inode[&inode].options, to.is_ipv6(), control)?;
+        let datagrams: Vec<&[u8]> = match settings.segment_bytes {
+            size @ 1.. if bytes.len() > size => bytes.chunks(size).collect(),
+            _ => vec![bytes],
+        };
+        if datagrams.len() > MAX_SEGMENTS {
+            return Err(Errno::EINVAL.into());
         }
         let source = self.source(call.node, to.ip())?;
         if to.ip().is_unspecified() {
@@ -113,13 +126,15 @@ impl Engine {
         };
         let count = bytes.len();
         self.count_written(call, count as u64)?;
-        if self.is_own(call.node, to.ip()) {
-            if !self.takes_datagram(call.node, from, to, &bytes) {
-                self.datagram_refused_at(call.node, from, to);
+        for datagram in datagrams {
+            if self.is_own(call.node, to.ip()) {
+                if !self.takes_datagram(call.node, from, to, settings.header, datagram) {
+                    self.datagram_refused_at(call.node, from, to);
+                }
+            } else if let (SocketAddr::V4(from), SocketAddr::V4(to)) = (from, to) {
+                self.count_burst(call, datagram.len() as u64)?;
+                self.send_out(call, inode, from, to, datagram.to_vec())?;
             }
-        } else if let (SocketAddr::V4(from), SocketAddr::V4(to)) = (from, to) {
-            self.count_burst(call, count as u64)?;
-            self.send_out(call, inode, from, to, bytes)?;
         }
         Ok(count)
     }
@@ -147,10 +162,17 @@ impl Engine {
     /// Brings a datagram to whoever takes it on a node. `false` if nobody does: a machine says so to the sender, whom
     /// [`Engine::datagram_refused`] tells. One without power says nothing, and this is `true`.
     pub fn deliver_datagram(&mut self, node: NodeId, from: SocketAddrV4, to: SocketAddrV4, bytes: &[u8]) -> bool {
-        self.is_off(node) || self.takes_datagram(node, from.into(), to.into(), bytes)
+        self.is_off(node) || self.takes_datagram(node, from.into(), to.into(), IpHeader::default(), bytes)
     }
 
-    fn takes_datagram(&mut self, node: NodeId, from: SocketAddr, to: SocketAddr, bytes: &[u8]) -> bool {
+    fn takes_datagram(
+        &mut self,
+        node: NodeId,
+        from: SocketAddr,
+        to: SocketAddr,
+        header: IpHeader,
+        bytes: &[u8],
+    ) -> bool {
         let takes = |with: Option<SocketAddr>| move |socket: &Socket| matches!(&socket.role, Role::Datagrams(datagrams) if datagrams.remote == with);
         let (route, seed) = ((from, to), self.seed);
         loop {
@@ -160,7 +182,7 @@ impl Engine {
             else {
                 return false;
             };
-            let message = Message { from: socket.family.shown(from), to: Some(to), bytes: bytes.to_vec() };
+            let message = Message { from: socket.family.shown(from), to: Some(to), header, bytes: bytes.to_vec() };
             if socket.inbox().is_some_and(|inbox| inbox.push(message)) {
                 self.nodes[node.0].may_be_ready = true;
                 return true;

@@ -26,3 +26,11 @@ receiver.bind(("127.0.0.1", 0))
 print(udp.sendto(bytes(1000), receiver.getsockname()), [len(receiver.recv(2000)) for _ in range(3)])
 control = [(socket.IPPROTO_IP, socket.IP_TOS, struct.pack("i", 0)), (socket.IPPROTO_UDP, UDP_SEGMENT, struct.pack("H", 700))]
 print(udp.sendmsg([bytes(1000)], control, 0, receiver.getsockname()), [len(receiver.recv(2000)) for _ in range(2)])
+
+# QUIC reads the ECN bits, and routing daemons check the hop limit.
+receiver.setsockopt(socket.IPPROTO_IP, socket.IP_RECVTOS, 1)
+receiver.setsockopt(socket.IPPROTO_IP, 12, 1)  # IP_RECVTTL
+udp.setsockopt(socket.IPPROTO_IP, socket.IP_TTL, 9)
+for room in 0, 16, 18, 20, 24, 40, 100:
+    udp.sendmsg([b"x"], [(socket.IPPROTO_IP, socket.IP_TOS, struct.pack("i", 2))], 0, receiver.getsockname())
+    print(room, receiver.recvmsg(10, room)[:3])

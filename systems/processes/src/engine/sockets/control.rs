@@ -1,0 +1,116 @@
+//! The control messages (ancillary data) of datagrams. See `cmsg(3)`, `ip(7)` and `ipv6(7)`.
+
+use std::net::IpAddr;
+
+use nix::errno::Errno;
+use nix::libc::{self, IPPROTO_IP, IPPROTO_IPV6, IPPROTO_UDP};
+
+use crate::engine::sockets::inbox::Message;
+use crate::engine::sockets::options::Options;
+
+/// The size of a `cmsghdr`.
+const HEADER_BYTES: usize = 16;
+
+/// The fields of an IP header that a receiver can ask for.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct IpHeader {
+    hop_limit: u8,
+    traffic_class: u8,
+}
+
+impl Default for IpHeader {
+    fn default() -> IpHeader {
+        IpHeader { hop_limit: 64, traffic_class: 0 }
+    }
+}
+
+/// How one call sends its datagrams.
+#[derive(Debug)]
+pub(super) struct SendSettings {
+    pub(super) header: IpHeader,
+    /// The data is split into datagrams of this size, unless it is 0.
+    pub(super) segment_bytes: usize,
+}
+
+impl SendSettings {
+    /// Combines the options of a socket with the control messages of one call.
+    pub(super) fn new(options: &Options, is_ipv6: bool, mut control: &[u8]) -> Result<SendSettings, Errno> {
+        let (level, hops_option, hops_message, class) = if is_ipv6 {
+            (IPPROTO_IPV6, libc::IPV6_UNICAST_HOPS, libc::IPV6_HOPLIMIT, libc::IPV6_TCLASS)
+        } else {
+            (IPPROTO_IP, libc::IP_TTL, libc::IP_TTL, libc::IP_TOS)
+        };
+        let (mut hop_limit, mut traffic_class) = (options.number(level, hops_option), options.number(level, class));
+        let mut segment_bytes = options.number(IPPROTO_UDP, libc::UDP_SEGMENT) as usize;
+        while let Some(header) = control.first_chunk::<HEADER_BYTES>() {
+            let header = u128::from_le_bytes(*header);
+            let (length, kind) = (header as u64 as usize, ((header >> 64) as i32, (header >> 96) as i32));
+            let data = control.get(HEADER_BYTES..length).ok_or(Errno::EINVAL)?;
+            match kind {
+                (IPPROTO_UDP, libc::UDP_SEGMENT) => {
+                    segment_bytes = u16::from_le_bytes(data.try_into().map_err(|_| Errno::EINVAL)?).into();
+                }
+                (IPPROTO_IP, libc::IP_TOS) if !is_ipv6 && data.len() == 1 => traffic_class = data[0].into(),
+                _ if kind == (level, hops_message) => hop_limit = parse_field(data)?,
+                _ if kind == (level, class) => traffic_class = parse_field(data)?,
+                _ => {}
+            }
+            control = control.get(length.next_multiple_of(8)..).unwrap_or_default();
+        }
+        let default = IpHeader::default();
+        let header = IpHeader {
+            hop_limit: hop_limit.try_into().unwrap_or(default.hop_limit),
+            traffic_class: traffic_class.try_into().unwrap_or(default.traffic_class),
+        };
+        Ok(SendSettings { header, segment_bytes })
+    }
+}
+
+/// Parses the value for a field of [`IpHeader`]. -1 selects the default.
+fn parse_field(data: &[u8]) -> Result<i32, Errno> {
+    data.try_into().map(i32::from_le_bytes).ok().filter(|value| (-1..=255).contains(value)).ok_or(Errno::EINVAL)
+}
+
+/// Encodes the control messages that a socket's options ask for, in at most `room` bytes. Also returns whether they were truncated.
+pub(super) fn encode_received(options: &Options, message: &Message, room: usize) -> (Vec<u8>, bool) {
+    let (mut encoded, mut truncated) = (Vec::new(), false);
+    for (level, kind, data) in requested(options, message) {
+        let (left, length) = (room - encoded.len(), HEADER_BYTES + data.len());
+        truncated |= left < length;
+        if left >= HEADER_BYTES {
+            let end = encoded.len() + length.next_multiple_of(8).min(left);
+            encoded.extend((length.min(left) as u64).to_le_bytes());
+            encoded.extend(level.to_le_bytes().into_iter().chain(kind.to_le_bytes()).chain(data));
+            encoded.resize(end, 0);
+        }
+    }
+    (encoded, truncated)
+}
+
+/// Returns the level, type and data of each requested control message, in the kernel's order.
+fn requested(options: &Options, message: &Message) -> Vec<(i32, i32, Vec<u8>)> {
+    let Some(to) = message.to else { return Vec::new() };
+    let IpHeader { hop_limit, traffic_class } = message.header;
+    let int = |value: u8| i32::from(value).to_le_bytes().to_vec();
+    let interface = int(if to.ip().is_loopback() { 1 } else { 2 });
+    let wants_address =
+        options.is_on(IPPROTO_IP, libc::IP_PKTINFO) || options.is_on(IPPROTO_IPV6, libc::IPV6_RECVPKTINFO);
+    let (level, address, fields) = match to.ip() {
+        IpAddr::V4(ip) => (
+            IPPROTO_IP,
+            (libc::IP_PKTINFO, [&interface[..], &ip.octets(), &ip.octets()].concat()),
+            [(libc::IP_RECVTTL, libc::IP_TTL, int(hop_limit)), (libc::IP_RECVTOS, libc::IP_TOS, vec![traffic_class])],
+        ),
+        IpAddr::V6(ip) => (
+            IPPROTO_IPV6,
+            (libc::IPV6_PKTINFO, [&ip.octets()[..], &interface].concat()),
+            [
+                (libc::IPV6_RECVHOPLIMIT, libc::IPV6_HOPLIMIT, int(hop_limit)),
+                (libc::IPV6_RECVTCLASS, libc::IPV6_TCLASS, int(traffic_class)),
+            ],
+        ),
+    };
+    let fields = fields.into_iter().filter(|&(option, ..)| options.is_on(level, option));
+    let all = wants_address.then_some(address).into_iter().chain(fields.map(|(_, kind, data)| (kind, data)));
+    all.map(|(kind, data)| (level, kind, data)).collect()
+}
