@@ -25,6 +25,12 @@ const FITS_BYTES: usize = 32 << 10;
 /// The engine moves so much at a time.
 const CHUNK_BYTES: usize = 64 << 10;
 
+/// A Unix socket does not hold this much.
+const LARGE_BYTES: usize = 256 << 10;
+
+/// Linux accepts about this much in one call on an idle loopback connection.
+const LOOPBACK_SEND_BYTES: usize = 2560 << 10;
+
 impl Engine {
     pub(crate) fn handle_message(&mut self, call: &Call) -> Result<Action, Fault> {
         if let Some(action) = self.resume_transfer(call)? {
@@ -111,6 +117,9 @@ impl Engine {
     fn pass_to_kernel(&mut self, call: &Call, inode: u64) -> Result<Action, Fault> {
         if self.stays(inode) {
             self.settle_loopback(call)?;
+            if let sent @ 1.. = self.send_large_locally(call, inode)? {
+                return Ok(Action::Answer(sent as i64));
+            }
         }
         if matches!(call.number, S::recvfrom | S::recvmsg)
             && !self.sockets.by_inode.contains_key(&inode)
@@ -130,6 +139,34 @@ impl Engine {
             return Ok(Action::Then(registers, After::Follow(Engine::named_result)));
         }
         Ok(Action::Kernel)
+    }
+
+    /// Sends the start of a large buffer on a loopback connection without blocking, and returns the number of bytes sent. Returns 0 for
+    /// other calls.
+    ///
+    /// Linux fills the whole send buffer in one call. The Unix socket that stands in for the connection holds much less, so a sender would
+    /// need many calls to notice that nobody reads.
+    fn send_large_locally(&mut self, call: &Call, inode: u64) -> Result<usize, Fault> {
+        let is_write = matches!(call.number, S::write | S::writev | S::sendto | S::sendmsg);
+        if !is_write || self.sockets.by_inode[&inode].options.is_set(libc::SOL_SOCKET, libc::SO_SNDBUF) {
+            return Ok(0);
+        }
+        let Some(places) = Places::of(call).ok().filter(|places| places.length() > LARGE_BYTES) else { return Ok(0) };
+        let (copy, total) = (self.copy(call, call.int(0))?, places.length().min(LOOPBACK_SEND_BYTES));
+        let (mut done, mut done_when_settled) = (0, 0);
+        while done < total {
+            let Ok(bytes) = places.read(call.memory(), done, CHUNK_BYTES.min(total - done)) else { break };
+            self.may_touch_loopback(call);
+            match send(copy.as_raw_fd(), &bytes, MsgFlags::MSG_DONTWAIT | MsgFlags::MSG_NOSIGNAL) {
+                Ok(sent) => done += sent,
+                Err(Errno::EAGAIN) if done > done_when_settled => {
+                    self.settle_loopback(call)?;
+                    done_when_settled = done;
+                }
+                Err(_) => break,
+            }
+        }
+        Ok(done)
     }
 
     fn has_named_error(&self, inode: u64) -> bool {

@@ -64,6 +64,11 @@ impl Options {
             .map_or_else(default, |&it| i32::from_le_bytes(it))
     }
 
+    /// Returns whether the program has set an option to any value.
+    pub(crate) fn is_set(&self, level: i32, name: i32) -> bool {
+        self.0.contains_key(&(level, name))
+    }
+
     pub(crate) fn is_on(&self, level: i32, name: i32) -> bool {
         self.number(level, name) != 0
     }

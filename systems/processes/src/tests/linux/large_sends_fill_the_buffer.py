@@ -1,0 +1,14 @@
+# Proxies detect a slow local reader because a send would block after a few calls. No byte is lost on the way.
+import socket
+
+listener = socket.create_server(("127.0.0.1", 0))
+sender = socket.create_connection(listener.getsockname())
+receiver = listener.accept()[0]
+sender.setblocking(False)
+data, sent = memoryview(bytes(range(251)) * 100_000), 0
+try:
+    for _ in range(10):
+        sent += sender.send(data[sent:])
+except BlockingIOError:
+    print("the buffer is full")
+print("intact:", receiver.recv(sent, socket.MSG_WAITALL) == data[:sent])
