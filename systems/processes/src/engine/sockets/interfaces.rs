@@ -7,6 +7,7 @@ use nix::libc;
 
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, Fault};
+use crate::engine::descriptors::Kind;
 use crate::engine::sockets::addresses::Family;
 use crate::engine::sockets::netlink::{BROADCAST, INTERFACES, Interface, PREFIX};
 
@@ -21,8 +22,8 @@ impl Engine {
         if !(libc::SIOCGIFNAME..=libc::SIOCGIFINDEX).contains(&request) {
             return Ok(None);
         }
-        let inode = self.descriptor(call, call.int(0))?.inode;
-        if !self.sockets.by_inode.contains_key(&inode) {
+        // Any socket will do: `if_nametoindex` uses a Unix socket.
+        if self.descriptor(call, call.int(0))?.kind != Kind::Socket {
             return Ok(None);
         }
         let own = self.node(call).machine.address;

@@ -17,3 +17,4 @@ try:
     about(0x8915, b"none")
 except OSError as error:
     print(error.strerror)
+print(socket.if_nametoindex("lo"), socket.if_indextoname(1))
