@@ -50,6 +50,7 @@ impl Engine {
         let own = self.process(call);
         let (number, parent, group) = (own.number, own.parent, own.group);
         let [first, second, third, fourth, ..] = call.args;
+        self.check_scheduling_target(call)?;
         let answer = match call.number {
             S::getpid => number,
             S::gettid => self.threads[&call.thread].number,
@@ -107,6 +108,25 @@ impl Engine {
             _ => return Err(Errno::ENOSYS.into()),
         };
         Ok(Action::Answer(i64::from(answer)))
+    }
+
+    /// Returns the error of a `sched_*` call whose first argument names no thread of the node.
+    fn check_scheduling_target(&self, call: &Call) -> Result<(), Errno> {
+        let if_negative = match call.number {
+            S::sched_getaffinity | S::sched_setaffinity => Errno::ESRCH,
+            S::sched_getparam
+            | S::sched_setparam
+            | S::sched_getscheduler
+            | S::sched_setscheduler
+            | S::sched_setattr
+            | S::sched_rr_get_interval => Errno::EINVAL,
+            _ => return Ok(()),
+        };
+        match call.int(0) {
+            ..0 => Err(if_negative),
+            tid if tid == 0 || self.is_zombie(call.node, tid) => Ok(()),
+            tid => self.real_thread(call.node, tid).map(drop),
+        }
     }
 
     /// Priorities change nothing here, but programs find what they have set. Those of groups and users are the caller's.

@@ -147,7 +147,7 @@ impl Engine {
     }
 
     /// Whether it has ended, and its parent did not wait for it yet.
-    fn is_zombie(&self, node: NodeId, number: i32) -> bool {
+    pub(crate) fn is_zombie(&self, node: NodeId, number: i32) -> bool {
         self.processes.values().any(|process| process.node == node && process.ended_children.contains_key(&number))
     }
 

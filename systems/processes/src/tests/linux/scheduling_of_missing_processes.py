@@ -1,0 +1,13 @@
+# Supervisors that pin their workers learn when a worker is gone.
+import errno, os
+
+if (child := os.fork()) == 0:
+    os._exit(0)
+os.waitpid(child, 0)
+for call in os.sched_getaffinity, os.sched_getscheduler, os.sched_getparam:
+    for name, pid in ("own", os.getpid()), ("gone", child), ("negative", -1):
+        try:
+            call(pid)
+            print(call.__name__, name, "found")
+        except OSError as error:
+            print(call.__name__, name, errno.errorcode[error.errno])
