@@ -14,7 +14,7 @@
 //! | files, and what a loss of power leaves of them | `files`, `disk` |
 //! | the private file system of each node | `vfs`, `paths` |
 //! | files of the system, such as those in `/proc` | `system_files`, `process_files`, `network_files` |
-//! | standard input and output | `talk`, `output`, `floods` |
+//! | standard input and output | `talk`, `output`, `floods`, `terminals` |
 //! | signals, and who takes them | `signals`, `delivery`, `siginfo`, `signalfd` |
 //! | programs that lock themselves up | `seccomp`, `filters` |
 //! | scripts | `scripts` |
@@ -82,6 +82,7 @@ mod table;
 mod taint;
 mod talk;
 mod tasks;
+mod terminals;
 mod time;
 mod timers;
 mod transfer;

@@ -141,7 +141,10 @@ impl Engine {
             | libc::TIOCGWINSZ
             | libc::TIOCGPGRP
             | TCGETS2 => Ok(Action::Kernel),
-            _ => self.ask_interface(call)?.ok_or(Errno::ENOTTY.into()),
+            request => match self.handle_terminal(call, request)? {
+                Some(action) => Ok(action),
+                None => self.ask_interface(call)?.ok_or(Errno::ENOTTY.into()),
+            },
         }
     }
 

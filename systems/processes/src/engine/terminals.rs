@@ -1,0 +1,49 @@
+//! Pseudoterminals, which programs get from the kernel. See `pty(7)` and `ioctl_tty(2)`.
+//!
+//! The kernel numbers them across the whole host, and passes their data on in a background thread. So a run that uses a pseudoterminal may
+//! not replay, and the engine reports that. There is no job control, because the kernel does not know the node's sessions.
+
+use std::io::IsTerminal;
+
+use nix::libc;
+
+use crate::engine::Engine;
+use crate::engine::calls::{Action, Call, Fault};
+use crate::engine::descriptors::Kind;
+
+/// The requests that affect only the terminal itself, and never block on a pseudoterminal.
+const REQUESTS: [u64; 14] = [
+    libc::TCSETS,
+    libc::TCSETSW,
+    libc::TCSETSF,
+    libc::TCSETS2,
+    libc::TCSETSW2,
+    libc::TCSETSF2,
+    libc::TCSBRK,
+    libc::TCXONC,
+    libc::TCFLSH,
+    libc::TIOCSWINSZ,
+    libc::TIOCOUTQ,
+    libc::TIOCPKT,
+    libc::TIOCGPTN,
+    libc::TIOCGPTPEER,
+];
+
+impl Engine {
+    /// Handles an `ioctl` for a pseudoterminal. Returns `None` for other requests.
+    pub(crate) fn handle_terminal(&mut self, call: &Call, request: u64) -> Result<Option<Action>, Fault> {
+        let is_known = REQUESTS.contains(&request) || matches!(request, libc::TIOCSPTLCK | libc::TIOCSCTTY);
+        if !is_known || self.descriptor(call, call.int(0))?.kind != Kind::Other {
+            return Ok(None);
+        }
+        if !self.copy(call, call.int(0))?.is_terminal() {
+            return Ok(None);
+        }
+        if request == libc::TIOCSCTTY {
+            self.lacks(call.node, "job control by a controlling terminal");
+            return Ok(Some(Action::Answer(0)));
+        }
+        self.lacks(call.node, "deterministic pseudoterminals (this run may not replay)");
+        Ok(Some(Action::Kernel))
+    }
+}
