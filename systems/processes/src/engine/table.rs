@@ -143,7 +143,10 @@ impl Engine {
             | TCGETS2 => Ok(Action::Kernel),
             request => match self.handle_terminal(call, request)? {
                 Some(action) => Ok(action),
-                None => self.ask_interface(call)?.ok_or(Errno::ENOTTY.into()),
+                None => {
+                    self.descriptor(call, call.int(0))?;
+                    self.ask_interface(call)?.ok_or(Errno::ENOTTY.into())
+                }
             },
         }
     }

@@ -127,10 +127,12 @@ impl Engine {
         {
             return self.receive_unix_address(call);
         }
-        // The kernel would name the engine as the sender, and TCP names nobody.
-        let names = call.number == S::recvfrom && call.args[4] != 0 && self.sockets.by_inode.contains_key(&inode);
+        // TCP neither reports nor uses an address. The kernel would name the engine as the sender, and refuse a destination.
+        let names = has_address(call) && self.sockets.by_inode.contains_key(&inode);
         let registers = if names {
-            call.memory().write(call.args[5], &[0; 4])?;
+            if call.number == S::recvfrom {
+                call.memory().write(call.args[5], &[0; 4])?;
+            }
             call.with(|args| (args[4], args[5]) = (0, 0))
         } else {
             call.entry
@@ -192,7 +194,7 @@ impl Engine {
         let places = Places::of(call)?;
         let (copy, total) = (self.copy(call, call.int(0))?, places.length());
         let watched = vec![Watched { copy: copy.clone(), events: PollFlags::POLLOUT }];
-        if done == 0 && fits(&copy, total) && is_ready(&watched) {
+        if done == 0 && !has_address(call) && fits(&copy, total) && is_ready(&watched) {
             return Ok(self.approve_ready(call, watched));
         }
         let flags = MsgFlags::MSG_DONTWAIT | MsgFlags::MSG_NOSIGNAL;
@@ -346,4 +348,8 @@ fn fits(socket: &OwnedFd, bytes: usize) -> bool {
     const FITS_SMALLEST_BUFFER_BYTES: usize = 2048;
     bytes <= FITS_SMALLEST_BUFFER_BYTES
         || bytes <= FITS_BYTES && getsockopt(socket, sockopt::SndBuf).is_ok_and(|buffer| bytes <= buffer / 4)
+}
+
+fn has_address(call: &Call) -> bool {
+    matches!(call.number, S::recvfrom | S::sendto) && call.args[4] != 0
 }

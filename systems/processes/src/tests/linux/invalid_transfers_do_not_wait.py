@@ -13,6 +13,7 @@ def report(name: str, call: Callable[[], object]) -> None:
 reader, writer = os.pipe()
 report("write to the read end", lambda: os.writev(reader, [b"x"]))
 report("read of the write end", lambda: os.readv(writer, [bytearray(1)]))
+report("ioctl on a closed descriptor", lambda: os.tcsetpgrp(900, 0))
 report("empty read", lambda: os.read(reader, 0))
 report("short read of an eventfd", lambda: os.read(os.eventfd(0), 4))
 listener = socket.socket(socket.AF_UNIX)

@@ -12,3 +12,6 @@ try:
 except BlockingIOError:
     print("the buffer is full")
 print("intact:", receiver.recv(sent, socket.MSG_WAITALL) == data[:sent])
+for sender_blocks in False, True:
+    sender.setblocking(sender_blocks)
+    print("TCP ignores a destination:", sender.sendto(b"x", ("127.0.0.1", 9)), receiver.recv(1))
