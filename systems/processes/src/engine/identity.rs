@@ -84,6 +84,7 @@ impl Engine {
                 call.memory().write_words(third, &[1])?;
                 8
             }
+            S::pidfd_open if call.int(0) <= 0 => return Err(Errno::EINVAL.into()),
             S::pidfd_open => {
                 let whose = self.known_process(call.node, first as i32);
                 let child = self.process(call).ended_children.get(&(first as i32)).map(|child| child.pid);

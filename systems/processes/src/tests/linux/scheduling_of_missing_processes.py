@@ -4,7 +4,7 @@ import errno, os
 if (child := os.fork()) == 0:
     os._exit(0)
 os.waitpid(child, 0)
-for call in os.sched_getaffinity, os.sched_getscheduler, os.sched_getparam:
+for call in os.sched_getaffinity, os.sched_getscheduler, os.sched_getparam, os.pidfd_open:
     for name, pid in ("own", os.getpid()), ("gone", child), ("negative", -1):
         try:
             call(pid)
