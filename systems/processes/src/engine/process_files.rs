@@ -4,10 +4,12 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use nix::errno::Errno;
+use nix::libc;
 
 use crate::engine::Engine;
 use crate::engine::calls::Call;
 use crate::engine::identity::USER;
+use crate::engine::paths::open_flags;
 use crate::engine::tasks::{Process, ProcessId, Thread};
 use crate::engine::time::ticks;
 use crate::program::NodeId;
@@ -44,6 +46,11 @@ impl Engine {
         let (process, thread, file) = self.named_by(call, path)?;
         if let Some(name) = file.strip_prefix("net/") {
             return Some(self.network_file(call, name));
+        }
+        if file == "comm" && open_flags(call).is_ok_and(|flags| flags & libc::O_ACCMODE != libc::O_RDONLY) {
+            // The program is about to rename a thread, which the kernel must see.
+            self.processes.get_mut(&process)?.name.take();
+            return None;
         }
         let known = &self.processes[&process];
         Some(match file {
