@@ -140,6 +140,8 @@ impl Engine {
                 if is_new {
                     node.disk.inodes.born(found.dev(), found.ino(), wall);
                     node.disk.files.insert(found.ino(), Content::durable(0));
+                } else {
+                    node.disk.inodes.touched(found.ino(), wall);
                 }
                 (at, if is_new { Act::Made } else { Act::Linked }, found.ino())
             }
@@ -152,6 +154,10 @@ impl Engine {
                 node.disk.inodes.changed(from.name.folder, wall);
                 let inode = |place: &Place| place.path.symlink_metadata().map_or(0, |found| found.ino());
                 let (inode, other) = (inode(&to), inode(&from));
+                node.disk.inodes.touched(inode, wall);
+                if exchanges {
+                    node.disk.inodes.touched(other, wall);
+                }
                 let from = from.name;
                 let exchanged = Act::Exchanged { with: from.clone(), inode: other };
                 (to, if exchanges { exchanged } else { Act::Renamed { from, replaced } }, inode)
