@@ -38,6 +38,9 @@ impl Engine {
     }
 
     pub(crate) fn sync(&mut self, call: &Call) -> Result<Action, Fault> {
+        if call.number == S::msync && !call.args[0].is_multiple_of(4096) {
+            return Err(Errno::EINVAL.into());
+        }
         if call.number == S::msync && !maps::waits(call) {
             return Ok(Action::Answer(0));
         }
