@@ -20,6 +20,7 @@ use crate::engine::calls::{Action, Call, Fault};
 use crate::engine::files::inodes::Times;
 use crate::engine::files::listing::hash;
 use crate::engine::identity::USER;
+use crate::engine::sys::{FOLDER_FD, LINE_FD};
 use crate::engine::tasks::After;
 
 /// Where a structure has its parts, and how many bytes each takes.
@@ -114,6 +115,10 @@ impl Engine {
     /// `fstat`: the engine asks in the program's place, which then stops only once.
     fn about_open(&mut self, call: &Call, address: u64) -> Result<Action, Fault> {
         let number = call.int(0);
+        if (FOLDER_FD..=LINE_FD).contains(&number) {
+            // Programs that check for leaked descriptors must not find the engine's.
+            return Err(Errno::EBADF.into());
+        }
         let known = self.process(call).descriptors.get(&number).and_then(|known| known.copy.clone());
         let found = match known {
             Some(copy) => fstat(copy)?,
