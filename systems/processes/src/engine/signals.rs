@@ -260,7 +260,12 @@ pub(crate) struct News {
 fn pid_behind(call: &Call, descriptor: i32) -> Result<Pid, Errno> {
     let text = fs::read_to_string(format!("/proc/{}/fdinfo/{descriptor}", call.tid)).map_err(|_| Errno::EBADF)?;
     let pid = text.lines().find_map(|line| line.strip_prefix("Pid:")).and_then(|pid| pid.trim().parse().ok());
-    pid.map(Pid::from_raw).ok_or(Errno::EBADF)
+    // `pidfd_send_signal` also accepts the directory `/proc/<pid>`.
+    let from_directory = || {
+        let directory = fs::read_link(format!("/proc/{}/fd/{descriptor}", call.tid)).ok()?;
+        directory.to_str()?.strip_prefix("/proc/")?.parse().ok().filter(|_| call.number == S::pidfd_send_signal)
+    };
+    pid.or_else(from_directory).map(Pid::from_raw).ok_or(Errno::EBADF)
 }
 
 fn is_stop(signal: i32) -> bool {
