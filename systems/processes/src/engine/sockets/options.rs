@@ -5,10 +5,12 @@ use std::time::Duration;
 
 use nix::errno::Errno;
 use nix::libc;
+use nix::sys::socket::{setsockopt, sockopt};
 use syscalls::Sysno as S;
 
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, Fault};
+use crate::engine::connections::State;
 use crate::engine::identity::USER;
 use crate::engine::sockets::ports::{Role, Socket};
 use crate::engine::sockets::supported::{validate_get, validate_set};
@@ -123,6 +125,9 @@ impl Engine {
             // The kernel counts its own needs on top.
             bytes = number.saturating_mul(2).max(4608).to_le_bytes().to_vec();
         }
+        if (level, name) == (libc::SOL_SOCKET, libc::SO_SNDBUF) && self.sockets.by_inode[&inode].is_of_tcp() {
+            self.resize_send_buffer(call, inode, number as u32 as usize)?;
+        }
         if JOINS.contains(&(level, name)) {
             self.lacks(call.node, "multicast");
         }
@@ -135,6 +140,24 @@ impl Engine {
         self.sockets.patience.remove(&inode);
         self.sockets.patience.extend(timeout.map(|timeout| (inode, timeout)));
         Ok(Action::Answer(0))
+    }
+
+    /// Applies a small `SO_SNDBUF` to the Unix socket behind a TCP socket, so that large writes are short. Larger values leave or restore
+    /// the default size.
+    fn resize_send_buffer(&mut self, call: &Call, inode: u64, bytes: usize) -> Result<(), Fault> {
+        const SMALL_BYTES: usize = 8 << 10;
+        // The kernel doubles this value, which gives its usual default.
+        const DEFAULT_BYTES: usize = 106_496;
+        let options = &self.sockets.by_inode[&inode].options;
+        let was_small = options.is_set(libc::SOL_SOCKET, libc::SO_SNDBUF)
+            && options.number(libc::SOL_SOCKET, libc::SO_SNDBUF) as usize <= 2 * SMALL_BYTES;
+        // While it connects, the socket's buffer must stay full.
+        let connects = self.sockets.connection(inode).is_some_and(|it| matches!(it.state, State::Dials(_)));
+        if bytes <= SMALL_BYTES || was_small && !connects {
+            let bytes = if bytes <= SMALL_BYTES { bytes } else { DEFAULT_BYTES };
+            setsockopt(&self.copy(call, call.int(0))?, sockopt::SndBuf, &bytes)?;
+        }
+        Ok(())
     }
 
     pub(crate) fn option(&mut self, call: &Call, inode: u64) -> Result<Action, Fault> {

@@ -15,3 +15,6 @@ print("intact:", receiver.recv(sent, socket.MSG_WAITALL) == data[:sent])
 for sender_blocks in False, True:
     sender.setblocking(sender_blocks)
     print("TCP ignores a destination:", sender.sendto(b"x", ("127.0.0.1", 9)), receiver.recv(1))
+sender = socket.create_connection(listener.getsockname())
+sender.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, 4096)
+print("a small buffer makes a write short:", sender.send(bytes(150_000), socket.MSG_DONTWAIT) < 150_000)
