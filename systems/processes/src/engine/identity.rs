@@ -125,7 +125,9 @@ impl Engine {
         };
         match call.int(0) {
             ..0 => Err(if_negative),
-            tid if tid == 0 || self.is_zombie(call.node, tid) => Ok(()),
+            // The caller, or init, which is the parent of every orphan.
+            0 | 1 => Ok(()),
+            tid if self.is_zombie(call.node, tid) => Ok(()),
             tid => self.real_thread(call.node, tid).map(drop),
         }
     }
