@@ -36,7 +36,7 @@ pub(crate) struct EndlessLoop {
 #[derive(Debug)]
 pub(crate) enum Unproven {
     MayEnd,
-    /// The thread was killed meanwhile.
+    /// The thread was killed during the proof.
     Ended(Stop),
 }
 
@@ -78,7 +78,7 @@ pub(crate) fn prove_endless(tid: Pid, start: Registers) -> Result<EndlessLoop, U
 }
 
 impl Explorer {
-    /// Executes every path of one round under the assumption `taint`, and adds to `taint` what the paths change.
+    /// Executes every path of one round under the assumption `taint`, and taints the values that the paths change.
     fn explore(&mut self, taint: &mut Taint) -> Result<EndlessLoop, Unproven> {
         let mut pending = vec![Path { registers: self.start, taint: taint.clone(), points: Vec::new(), writes: 0 }];
         let (mut common, mut inputs) = (None::<BTreeSet<Point>>, BTreeSet::new());

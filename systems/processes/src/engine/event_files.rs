@@ -19,7 +19,7 @@ use crate::engine::poll::is_ready;
 use crate::engine::tasks::{ProcessId, Watched};
 use crate::engine::timers::DESCRIPTORS;
 
-/// An eventfd that stands in for a timerfd or a signalfd.
+/// An eventfd that emulates a timerfd or a signalfd.
 #[derive(Clone, Debug)]
 pub(crate) struct EventFile {
     /// Kernels before 5.2 have no ids. Duplicates are not recognized there.

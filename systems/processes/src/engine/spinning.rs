@@ -10,7 +10,7 @@
 //! If registers change from round to round, [`crate::engine::endless_loops`] may still prove that the loop cannot end by itself. Such a loop
 //! makes way in the same manner, and also continues as soon as the memory that it reads has changed.
 //!
-//! Any other loop cannot be told from a computation, and no seed determines a point at which to preempt it. So the engine lets
+//! Any other loop looks like a computation, and no seed determines a point at which to preempt it. So the engine lets
 //! it run. Only when it is halfway to being killed for [`Bounds::silence`](crate::Bounds::silence) does the engine preempt it, and report that
 //! the run may not replay.
 

@@ -97,7 +97,7 @@ impl Engine {
         if call.number == S::timerfd_gettime {
             return self.tell(call, number, call.args[1], Memory::write_timespec);
         }
-        // Rings that nobody has read are gone.
+        // Setting the timer discards unread expirations.
         drain(&file.copy)?;
         let answer = self.set(call, number)?;
         let timer = self.process(call).timers.get_mut(&number).ok_or(Errno::EINVAL)?;

@@ -146,8 +146,8 @@ impl Engine {
     /// Sends the start of a large buffer on a loopback connection without blocking, and returns the number of bytes sent. Returns 0 for
     /// other calls.
     ///
-    /// Linux fills the whole send buffer in one call. The Unix socket that stands in for the connection holds much less, so a sender would
-    /// need many calls to notice that nobody reads.
+    /// Linux fills the whole send buffer in one call. The Unix socket behind the connection holds much less, so a sender would
+    /// need many calls to notice that the peer is not reading.
     fn send_large_locally(&mut self, call: &Call, inode: u64) -> Result<usize, Fault> {
         let is_write = matches!(call.number, S::write | S::writev | S::sendto | S::sendmsg);
         if !is_write || self.sockets.by_inode[&inode].options.is_set(libc::SOL_SOCKET, libc::SO_SNDBUF) {

@@ -146,7 +146,7 @@ impl Engine {
     /// the default size.
     fn resize_send_buffer(&mut self, call: &Call, inode: u64, bytes: usize) -> Result<(), Fault> {
         const SMALL_BYTES: usize = 8 << 10;
-        // The kernel doubles this value, which gives its usual default.
+        // The kernel doubles this value, which gives its default.
         const DEFAULT_BYTES: usize = 106_496;
         let options = &self.sockets.by_inode[&inode].options;
         let was_small = options.is_set(libc::SOL_SOCKET, libc::SO_SNDBUF)
