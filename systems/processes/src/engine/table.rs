@@ -141,13 +141,13 @@ impl Engine {
             | libc::TIOCGWINSZ
             | libc::TIOCGPGRP
             | TCGETS2 => Ok(Action::Kernel),
-            request => match self.handle_terminal(call, request)? {
-                Some(action) => Ok(action),
-                None => {
-                    self.descriptor(call, call.int(0))?;
-                    self.ask_interface(call)?.ok_or(Errno::ENOTTY.into())
+            request => {
+                if let Some(action) = self.handle_terminal(call, request)? {
+                    return Ok(action);
                 }
-            },
+                self.descriptor(call, call.int(0))?;
+                self.ask_interface(call)?.ok_or(Errno::ENOTTY.into())
+            }
         }
     }
 

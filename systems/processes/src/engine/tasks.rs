@@ -170,6 +170,7 @@ pub(crate) enum After {
 pub(crate) type Follower = fn(&mut Engine, &Call, i64) -> Result<i64, Fault>;
 
 #[derive(Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "the flags are independent")]
 pub(crate) struct Process {
     pub(crate) pid: Pid,
     pub(crate) number: i32,

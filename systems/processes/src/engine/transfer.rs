@@ -142,8 +142,11 @@ pub(crate) fn fails_at_once(call: &Call, descriptor: &Descriptor, watched: &Watc
     let reads = watched.events == PollFlags::POLLIN;
     let is_accept = matches!(call.number, S::accept | S::accept4);
     match (call.number, descriptor.kind) {
-        (S::read, _) | (S::write, Kind::Pipe) if call.args[2] == 0 => true,
-        (S::readv | S::writev, Kind::Pipe | Kind::Socket) if call.args[2] == 0 => true,
+        (S::read, _) | (S::write, Kind::Pipe) | (S::readv | S::writev, Kind::Pipe | Kind::Socket)
+            if call.args[2] == 0 =>
+        {
+            true
+        }
         (S::pread64 | S::pwrite64 | S::pwritev, _) => true,
         // `accept` needs a listening socket, and all other calls need a connected socket.
         (_, Kind::Socket) => getsockopt(&watched.copy, sockopt::AcceptConn).is_ok_and(|listens| listens != is_accept),
