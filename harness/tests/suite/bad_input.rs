@@ -133,7 +133,8 @@ fn a_run_is_named_by_its_folder_or_by_a_file_in_it() {
     for command in ["replay", "shrink", "explain"] {
         let text = said(&mut at(&[command, "runs"]), 64);
         assert!(
-            text.contains("runs/capsule.json: No such file or directory (os error 2); name a run's folder"),
+            text.replace('\\', "/")
+                .contains(&format!("runs/capsule.json: {}; name a run's folder", std::io::Error::from_raw_os_error(2))),
             "{text}"
         );
         let text = said(&mut at(&[command, "runs/latest/history.jsonl"]), 64);

@@ -61,7 +61,10 @@ fn a_lesson_that_was_changed_does_not_pass_the_check() {
     let text = std::fs::read_to_string(&page).unwrap();
     std::fs::write(&page, text.replace("soup", "salad")).unwrap();
     let (code, stdout) = matrix(out, &["--check"]);
-    assert!(code == 1 && stdout.contains("lessons/raft.html: it is another now"), "{code}, {stdout}");
+    assert!(
+        code == 1 && stdout.replace('\\', "/").contains("lessons/raft.html: it is another now"),
+        "{code}, {stdout}"
+    );
     assert_eq!(matrix(out, &["--render-only"]).0, 0);
     assert_eq!(std::fs::read_to_string(&page).unwrap(), text);
 }

@@ -297,7 +297,10 @@ fn a_kept_capsule_with_another_run_is_a_note_and_one_that_can_t_be_run_is_no_pas
     assert!(said.contains("its bug shows in none") && said.contains("replay it with the build of netsplit"), "{said}");
     assert_fits_the_schema(&at.path().join("c"));
     let said = netsplit(at.path(), &["campaign", "--renew"], 70);
-    assert!(said.contains("renewed  netsplit-regressions/changed.json") && said.contains("left     "), "{said}");
+    assert!(
+        said.replace('\\', "/").contains("renewed  netsplit-regressions/changed.json") && said.contains("left     "),
+        "{said}"
+    );
     fs::remove_file(kept.join("old.json")).unwrap();
     assert!(campaign(at.path(), &cells, 0).contains("2 capsules replayed, 0 broken, 0 stale"));
 }

@@ -155,7 +155,7 @@ fn a_kept_bug_of_another_service_fails_no_campaign_that_does_not_test_it() {
     fs::write(kept.join("theirs.json"), capsule.replace("\"system\": \"redis\"", "\"system\": \"orders\"")).unwrap();
     let cells = ["--systems", "redis", "--nemeses", "none", "--seeds", "0..1", "--out", "c"];
     let said = night(at.path(), &cells, 0);
-    assert!(said.contains("skipped  netsplit-regressions/theirs.json: it is of `orders`"), "{said}");
+    assert!(said.replace('\\', "/").contains("skipped  netsplit-regressions/theirs.json: it is of `orders`"), "{said}");
     assert!(said.contains("warning  the kept capsule theirs.json") && said.contains("1 skipped"), "{said}");
     // One of the system under test that can't be run is no pass.
     fs::write(kept.join("theirs.json"), capsule.replacen("\"format\": ", "\"format\": 9", 1)).unwrap();
