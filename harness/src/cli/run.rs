@@ -162,6 +162,7 @@ impl Batch<'_> {
     fn each(&self, total: u64, varies: bool) -> (Vec<Finished>, usize) {
         let bar = progress(total);
         let (mut finished, mut failures, mut found) = (Vec::new(), 0, BTreeSet::new());
+        let mut fatal_errors = BTreeSet::new();
         let at_a_time = self.jobs.map_or_else(cores, usize::from);
         let jobs = Jobs { at_a_time, stop: &interrupt::came, progress: &|_, _| () };
         jobs.in_order(
@@ -192,7 +193,10 @@ impl Batch<'_> {
                     Err(NotDone::Start(message)) => (message, !finished.is_empty()),
                     Err(NotDone::Files(failure)) => (failure.message, false),
                 };
-                bar.suspend(|| warn(&format!("seed {seed}: {message}")));
+                // Runs that were already in progress repeat the error that stops the batch.
+                if goes_on || fatal_errors.insert(message.clone()) {
+                    bar.suspend(|| warn(&format!("seed {seed}: {message}")));
+                }
                 failures += 1;
                 goes_on
             },
