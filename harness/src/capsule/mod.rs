@@ -14,6 +14,7 @@ use std::path::{Path, PathBuf};
 use netsplit_checker::formats::{self, Format};
 use serde::{Deserialize, Serialize};
 
+use crate::cluster::PROGRAMS_FORMAT;
 use crate::cluster::{self, Programs};
 use crate::deployment;
 use crate::judge::{Overall, Results};
@@ -27,7 +28,7 @@ use crate::untrusted::{self, shown};
 const MARK: &str = "netsplit capsule";
 
 /// The version of what the engine shows to real programs. One that shows more of Linux than another may give other runs of the same plan.
-const ENGINE: u32 = 4;
+const ENGINE: u32 = 5;
 
 /// The largest capsule that is read, in bytes.
 const LARGEST_CAPSULE_BYTES: u64 = 64 << 20;
@@ -84,7 +85,7 @@ pub enum BadCapsule {
     NotOurs,
     /// It was written by another version.
     #[error(
-        "this capsule's plan has format {format}, and this netsplit runs format {FORMAT}: replay it with {}, \
+        "this capsule's plan has format {format}, and this netsplit runs formats {FORMAT} and {PROGRAMS_FORMAT}: replay it with {}, \
          or run its seed anew with this one",
         writer(version)
     )]
@@ -188,7 +189,11 @@ impl Capsule {
         if head.what.as_deref() != Some(MARK) {
             return Err(BadCapsule::NotOurs);
         }
-        if let Some(format) = head.plan.and_then(|plan| plan.format).filter(|format| *format != u64::from(FORMAT)) {
+        if let Some(format) = head
+            .plan
+            .and_then(|plan| plan.format)
+            .filter(|format| ![FORMAT, PROGRAMS_FORMAT].map(u64::from).contains(format))
+        {
             let version = head.netsplit.map_or("of that format".into(), |version| shown(&version, 32));
             return Err(BadCapsule::Format { format, version });
         }

@@ -12,11 +12,13 @@ use netsplit_workloads::Op;
 use serde_json::Value as Json;
 use tokio::time::{Instant, timeout, timeout_at};
 
-use super::answer::plain;
-use super::connections::{Connections, Question};
+use super::ClientVersion;
+use super::connections::{Connections, Question, Step};
+use super::outcome::Intent;
 use super::request::Request;
 use super::route::{Miss, Place, Retry, Routes};
 use super::template::{OfRequest, Template};
+use super::values::plain;
 
 /// Nodes that each take the other for the leader would send a request to and fro until its deadline.
 const MOST_REDIRECTS: usize = 5;
@@ -96,9 +98,18 @@ impl Asker {
         ends.first().filter(|_| ends.len() == 1).cloned()
     }
 
-    /// Has something done.
-    pub(super) async fn done(&mut self, node: &Arc<str>, request: &Request, about: About<'_>) -> Result<(), CallError> {
-        self.ask(node, Question::Do(request, about)).await.map(drop)
+    pub(super) fn with_version(mut self, version: ClientVersion) -> Asker {
+        self.connections.version = version;
+        self
+    }
+
+    pub(super) fn version(&self) -> ClientVersion {
+        self.connections.version
+    }
+
+    /// Sends one request. Returns the value if the request is a read that finds one.
+    pub(super) async fn send(&mut self, node: &Arc<str>, step: Step<'_>) -> Result<Option<Json>, CallError> {
+        Ok(self.ask(node, Question::Single(step)).await?.pop())
     }
 
     /// Reads a value; `None` if there is none.
@@ -108,16 +119,12 @@ impl Asker {
         request: &Request,
         about: About<'_>,
     ) -> Result<Option<Json>, CallError> {
-        Ok(self.ask(node, Question::Read(request, about)).await?.pop())
+        self.send(node, (request, Intent::Read, about)).await
     }
 
     /// Runs one transaction of these requests, all of them SQL; says what each answered.
-    pub(super) async fn transact(
-        &mut self,
-        node: &Arc<str>,
-        steps: &[(&Request, About<'_>)],
-    ) -> Result<Vec<Json>, CallError> {
-        self.ask(node, Question::Transact(steps)).await
+    pub(super) async fn transact(&mut self, node: &Arc<str>, steps: &[Step<'_>]) -> Result<Vec<Json>, CallError> {
+        self.ask(node, Question::Transaction(steps)).await
     }
 
     async fn ask(&mut self, planned: &Arc<str>, question: Question<'_>) -> Result<Vec<Json>, CallError> {
@@ -161,7 +168,7 @@ impl Asker {
         let (request, knowing) = routes.discover.as_ref().filter(|_| *fails_over)?;
         let first = routes.asked.iter().position(|node| node == planned).unwrap_or_default();
         let share = connections.deadline.checked_div(u32::try_from(knowing.len()).ok()?)?;
-        let (question, place) = (Question::Read(request, About::default()), Place::default());
+        let (question, place) = (Question::Single((request, Intent::Read, About::default())), Place::default());
         let mut knowing = knowing.iter().cycle().skip(first).take(knowing.len());
         while discovered.is_none() {
             if let Ok(Ok(values)) = timeout(share, connections.ask(knowing.next()?, &place, question)).await {

@@ -13,10 +13,14 @@ use netsplit_systems::node::HTTP_PORT;
 use netsplit_workloads::{Client, Invocation, Op};
 use serde_json::{Value as Json, json};
 
-use super::ProgramCluster;
 use super::ask::{About, Asker};
+use super::membership::find_members;
+use super::outcome::Intent;
+use super::request::Request;
 use super::route::Routes;
+use super::values::{count, elements, history_value, register};
 use super::workloads::{Counter, Lists, Registers, Set, Transactions};
+use super::{ClientVersion, ProgramCluster};
 
 /// At most this many elements of a set are looked for at the same time.
 const SIDE_BY_SIDE: usize = 32;
@@ -58,7 +62,14 @@ struct OfCluster {
 
 impl ProgramCluster {
     /// A client for the workload of this name, each of whose calls has this deadline.
-    pub(crate) fn client(&self, workload: &str, nodes: &[String], net: &Net, deadline: Duration) -> Box<dyn Client> {
+    pub(crate) fn client(
+        &self,
+        workload: &str,
+        nodes: &[String],
+        net: &Net,
+        deadline: Duration,
+        version: ClientVersion,
+    ) -> Box<dyn Client> {
         let object = match workload {
             "set" => self.set.clone().map(Object::Set),
             "counter" => self.counter.clone().map(Object::Counter),
@@ -67,13 +78,17 @@ impl ProgramCluster {
             _ => self.registers.clone().map(|registers| Object::Registers(Box::new(registers))),
         };
         let object = object.expect("a case's cluster serves its workload");
-        Box::new(OfCluster { object, asker: Asker::new(net, self.port, deadline).with_routes(Routes::of(self, nodes)) })
+        let asker = Asker::new(net, self.port, deadline).with_routes(Routes::of(self, nodes, version));
+        Box::new(OfCluster { object, asker: asker.with_version(version) })
     }
 
     /// Asks a node once whether clients can use it.
     pub(crate) async fn try_ready(&self, net: &Net, node: &Arc<str>, deadline: Duration) -> Result<(), CallError> {
         match &self.ready {
-            Some(request) => Asker::new(net, self.port, deadline).done(node, request, About::default()).await,
+            Some(request) => Asker::new(net, self.port, deadline)
+                .send(node, (request, Intent::Ready, About::default()))
+                .await
+                .map(drop),
             None => net.connect(node, self.port, deadline).await.map(drop),
         }
     }
@@ -112,21 +127,19 @@ fn unknown(op: &Op) -> CallError {
 impl Registers {
     async fn invoke(&self, asker: &mut Asker, node: &Arc<str>, op: &Op) -> Result<Value, CallError> {
         let about = About::of(op);
-        let request = match (op.f.as_str(), &self.cas) {
-            ("read", _) => {
-                return Ok(asker.read(node, &self.read, about).await?.map_or(Value::Nil, |json| shown(&json)));
-            }
-            ("write", _) => &self.write,
-            ("cas", Some(cas)) => cas,
+        let (request, intent) = match (op.f.as_str(), &self.cas) {
+            ("read", _) => return register(asker.read(node, &self.read, about).await?),
+            ("write", _) => (&self.write, Intent::Write),
+            ("cas", Some(cas)) => (cas, Intent::Cas),
             _ => return Err(unknown(op)),
         };
-        asker.done(node, request, about).await.map(|()| op.value())
+        asker.send(node, (request, intent, about)).await.map(|_| op.value())
     }
 }
 
 impl Set {
     /// The key of the part that has this number.
-    fn part(&self, number: Option<u64>) -> String {
+    pub(super) fn part(&self, number: Option<u64>) -> String {
         self.parts
             .zip(number)
             .map(|(parts, number)| format!("k{}", number % u64::from(parts.get())))
@@ -137,66 +150,41 @@ impl Set {
         match op.f.as_str() {
             "add" => {
                 let key = &self.part(op.args.first().and_then(Json::as_u64));
-                asker.done(node, &self.add, About { key, ..About::of(op) }).await.map(|()| op.value())
+                asker.send(node, (&self.add, Intent::Write, About { key, ..About::of(op) })).await.map(|_| op.value())
             }
             "read" if self.read.names("value") => {
                 let share = op.args.len().div_ceil(SIDE_BY_SIDE).max(1);
-                let shares = op.args.chunks(share).map(|share| found(asker.fork(), node, self, share));
+                let shares = op.args.chunks(share).map(|share| find_members(asker.fork(), node, self, share));
                 Ok(Value::list(try_join_all(shares).await?.concat()))
             }
             "read" => {
                 let mut all = Vec::new();
                 for part in 0..self.parts.map_or(1, NonZeroU8::get) {
                     let key = &self.part(Some(part.into()));
-                    all.extend(items(asker.read(node, &self.read, About { key, ..About::default() }).await?)?);
+                    let step = (&self.read, Intent::ReadList, About { key, ..About::default() });
+                    all.extend(elements(asker.send(node, step).await?)?);
                 }
-                Ok(Value::list(all.iter().map(shown)))
+                Ok(Value::list(all.iter().map(history_value)))
             }
             _ => Err(unknown(op)),
         }
     }
 }
 
-/// Those of `wanted` that are there: null, false and 0 say that one is not.
-async fn found(mut asker: Asker, node: &Arc<str>, set: &Set, wanted: &[Json]) -> Result<Vec<Value>, CallError> {
-    let mut found = Vec::new();
-    for value in wanted {
-        let key = &set.part(value.as_u64());
-        let answer = asker.read(node, &set.read, About { key, value: Some(value), old: None }).await?;
-        if answer.is_some_and(|answer| answer != json!(false) && number(&answer) != json!(0)) {
-            found.push(shown(value));
-        }
-    }
-    Ok(found)
-}
-
 impl Counter {
     async fn invoke(&self, asker: &mut Asker, node: &Arc<str>, op: &Op) -> Result<Value, CallError> {
         match op.f.as_str() {
-            "increment" => asker.done(node, &self.increment, About::of(op)).await.map(|()| Value::Nil),
+            "increment" => asker.send(node, (&self.increment, Intent::Write, About::of(op))).await.map(|_| Value::Nil),
             "read" => count(asker.read(node, &self.read, About::of(op)).await?),
             _ => Err(unknown(op)),
         }
     }
 }
 
-/// What a counter shows: nothing is 0.
-pub(super) fn count(answer: Option<Json>) -> Result<Value, CallError> {
-    match answer.map(|json| shown(&json)) {
-        None => Ok(Value::Int(0)),
-        Some(Value::Int(count)) => Ok(Value::Int(count)),
-        Some(other) => Err(CallError::Lost(format!("the count is no number: {other}"))),
-    }
-}
-
 impl Lists {
     async fn invoke(&self, asker: &mut Asker, node: &Arc<str>, op: &Op) -> Result<Value, CallError> {
         let step = op.args.first().and_then(Step::of).ok_or_else(|| unknown(op))?;
-        let shown = if step.appends {
-            asker.done(node, &self.append, step.about).await.map(|()| None)?
-        } else {
-            asker.read(node, &self.read, step.about).await?
-        };
+        let shown = asker.send(node, step.request(&self.append, &self.read)).await?;
         Ok(Op::new(&op.f, [step.shown(shown)?]).value())
     }
 }
@@ -204,8 +192,7 @@ impl Lists {
 impl Transactions {
     async fn invoke(&self, asker: &mut Asker, node: &Arc<str>, op: &Op) -> Result<Value, CallError> {
         let steps: Vec<Step<'_>> = op.args.iter().map(Step::of).collect::<Option<_>>().ok_or_else(|| unknown(op))?;
-        let request = |step: &Step<'_>| if step.appends { &self.append } else { &self.read };
-        let requests: Vec<_> = steps.iter().map(|step| (request(step), step.about)).collect();
+        let requests: Vec<_> = steps.iter().map(|step| step.request(&self.append, &self.read)).collect();
         let answers = asker.transact(node, &requests).await?;
         let shown = steps.iter().zip(answers).map(|(step, answer)| step.shown(Some(answer).filter(|it| !it.is_null())));
         Ok(Op::new(&op.f, shown.collect::<Result<Vec<_>, _>>()?).value())
@@ -228,45 +215,18 @@ impl<'o> Step<'o> {
         }
     }
 
+    /// Chooses the request for this step.
+    fn request(&self, append: &'o Request, read: &'o Request) -> (&'o Request, Intent, About<'o>) {
+        if self.appends { (append, Intent::Write, self.about) } else { (read, Intent::ReadList, self.about) }
+    }
+
     /// The step with what it read.
     fn shown(&self, answer: Option<Json>) -> Result<Json, CallError> {
         let key = self.about.key;
         if self.appends {
             return Ok(json!(["append", key, self.about.value]));
         }
-        // Where a statement selects several rows, each may have several numbers.
-        let of_row = |row: Json| if row.is_string() { items(Some(row)) } else { Ok(vec![row]) };
-        let rows = items(answer)?.into_iter().map(of_row).collect::<Result<Vec<_>, _>>()?;
-        let read: Vec<Json> = rows.iter().flatten().map(number).collect();
-        Ok(json!(["r", key, read]))
-    }
-}
-
-/// The items of a list: of JSON, or in a text with spaces or commas between them.
-pub(super) fn items(answer: Option<Json>) -> Result<Vec<Json>, CallError> {
-    match answer {
-        None => Ok(Vec::new()),
-        Some(Json::Array(items)) => Ok(items),
-        Some(Json::String(text)) => {
-            let words = text.split(|c: char| c == ',' || c.is_whitespace()).filter(|word| !word.is_empty());
-            Ok(words.map(Json::from).collect())
-        }
-        Some(one @ Json::Number(_)) => Ok(vec![one]),
-        Some(other) => Err(CallError::Lost(format!("the answer is no list: {other}"))),
-    }
-}
-
-/// A number that came as a text, as a number: what is written are numbers.
-pub(super) fn number(json: &Json) -> Json {
-    json.as_str().and_then(|text| text.trim().parse::<i64>().ok()).map_or_else(|| json.clone(), Json::from)
-}
-
-/// What was read, as a history shows it.
-pub(super) fn shown(json: &Json) -> Value {
-    match number(json) {
-        Json::Number(number) => number.as_i64().map_or_else(|| Value::text(number.to_string()), Value::Int),
-        Json::String(text) => Value::text(text),
-        other => Value::text(other.to_string()),
+        Ok(json!(["r", key, elements(answer)?]))
     }
 }
 

@@ -1,31 +1,35 @@
-//! One try at one node, over the protocol that a request names.
+//! Makes one attempt at one node, using the protocol that the request names.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use axum::http::{self, header};
-use bytes::Bytes;
-use http_body_util::Full;
 use netsplit_systems::net::Net;
 use netsplit_systems::net::call::CallError;
 use netsplit_systems::net::http::Client as HttpClient;
 use serde_json::Value as Json;
 
+use super::ClientVersion;
 use super::ask::About;
+use super::outcome::{Intent, Interpreter};
+use super::protocol::sql::Failure;
+use super::protocol::wire::{MAX_RESPONSE_BYTES, WireError};
+use super::protocol::{http, redis, sql};
 use super::request::{Call, Request};
+use super::request_config::Login;
 use super::route::{Miss, Place};
-use super::{redis, sql};
+use super::values::{brief, unreadable};
 
-/// What is wanted of a node.
+/// A request with its purpose and the values of its placeholders.
+pub(super) type Step<'q> = (&'q Request, Intent, About<'q>);
+
+/// The work that a node is asked to do.
 #[derive(Clone, Copy)]
 pub(super) enum Question<'q> {
-    /// Answered with no value.
-    Do(&'q Request, About<'q>),
-    /// Answered with one value, or none.
-    Read(&'q Request, About<'q>),
-    /// Answered with one value for each step.
-    Transact(&'q [(&'q Request, About<'q>)]),
+    /// One request. The result has the value that was read, if there is any.
+    Single(Step<'q>),
+    /// A SQL transaction. The result has one value for each step.
+    Transaction(&'q [Step<'q>]),
 }
 
 /// A client's connections.
@@ -33,7 +37,9 @@ pub(super) struct Connections {
     net: Net,
     port: u16,
     pub(super) deadline: Duration,
-    by_port: BTreeMap<u16, Clients>,
+    pub(super) version: ClientVersion,
+    /// The clients for each port and login.
+    pools: BTreeMap<(u16, Login), Clients>,
 }
 
 struct Clients {
@@ -44,96 +50,87 @@ struct Clients {
 
 impl Connections {
     pub(super) fn new(net: Net, port: u16, deadline: Duration) -> Connections {
-        Connections { net, port, deadline, by_port: BTreeMap::new() }
+        Connections { net, port, deadline, version: ClientVersion::Current, pools: BTreeMap::new() }
     }
 
-    /// Others, none of which is open yet.
+    /// Returns a copy with the given deadline and no open connections.
     pub(super) fn anew(&self, deadline: Duration) -> Connections {
-        Connections::new(self.net.clone(), self.port, deadline)
+        Connections { version: self.version, ..Connections::new(self.net.clone(), self.port, deadline) }
     }
 
     fn clients(&mut self, request: &Request, place: &Place) -> &mut Clients {
-        let port = place.port.or(request.port).unwrap_or(self.port);
-        self.by_port.entry(port).or_insert_with(|| Clients {
-            http: HttpClient::new(self.net.clone(), self.deadline).on_port(port),
-            redis: redis::Client::new(self.net.clone(), port, self.deadline),
-            sql: sql::Client::new(self.net.clone(), port, self.deadline),
+        let (port, login) = (place.port.or(request.port).unwrap_or(self.port), &request.options().login);
+        self.pools.entry((port, login.clone())).or_insert_with(|| Clients {
+            http: HttpClient::new(self.net.clone(), self.deadline)
+                .on_port(port)
+                .with_body_limit(MAX_RESPONSE_BYTES, unreadable(WireError::TooLarge)),
+            redis: redis::Client::new(self.net.clone(), port, login.clone(), self.deadline),
+            sql: sql::Client::new(self.net.clone(), port, login.clone(), self.deadline),
         })
     }
 
-    /// Asks `node`, to which `place` has led. If this is dropped half way, so is its connection.
+    /// Sends a question to `node`, at the `place` of a preceding redirect. Dropping the future closes its connection.
     pub(super) async fn ask(
         &mut self,
         node: &Arc<str>,
         place: &Place,
         question: Question<'_>,
     ) -> Result<Vec<Json>, Miss> {
-        let (request, about, reads) = match question {
-            Question::Do(request, about) => (request, about, false),
-            Question::Read(request, about) => (request, about, true),
-            Question::Transact(steps) => return self.transact(node, place, steps).await,
+        let (request, intent, about) = match question {
+            Question::Single(step) => step,
+            Question::Transaction(steps) => return self.transact(node, place, steps).await,
         };
+        let interpreter = Interpreter { request, intent, key: about.key, version: self.version };
         let clients = self.clients(request, place);
-        let reply = match request.call() {
+        let outcome = match request.call() {
             Call::Http(method, path) => {
                 let path = place.path.clone().unwrap_or_else(|| about.fill(path));
-                let answer = clients.http.call(node, over_http(node, method, &path, request, about)?).await?;
-                return request.over_http(&answer, about.key, reads).map(Vec::from_iter);
+                let built = http::build_request(&interpreter, node, (method, &path), about)?;
+                http::interpret(&interpreter, &clients.http.call(node, built).await?)
             }
             Call::Redis(words) => {
                 if place.is_asking {
-                    clients.redis.call(node, &["ASKING".into()]).await?.map_err(CallError::Refused)?;
+                    let reply = clients.redis.call(node, &["ASKING".into()]).await?;
+                    reply.map_err(|error| CallError::Refused(brief(&error)))?;
                 }
                 let words: Vec<String> = words.iter().map(|word| about.fill(word)).collect();
-                let reply = clients.redis.call(node, &words).await?;
-                reply.map_err(|error| request.reconsidered(redis::meaning(&words[0], &error), &error))?
+                redis::interpret(&interpreter, &words, clients.redis.call(node, &words).await?)
             }
             Call::Sql(dialect, statement) => {
-                clients.sql.run(node, dialect, request, &[about.fill(statement)]).await?.pop().unwrap_or_default()
+                let results = clients.sql.run(node, dialect, &[about.fill(statement)]).await;
+                sql::interpret(&interpreter, results.map(|mut results| results.pop().unwrap_or_default()))
             }
         };
-        match reply {
-            reply if reads => Ok(Vec::from_iter(request.in_reply(reply, about.key).map_err(CallError::Lost)?)),
-            // `GETSET` answers so although it writes, and so does a script without a `return`.
-            Json::Null if about.old.is_none() => Err(CallError::Lost("the reply is null".into()).into()),
-            Json::Null => Err(CallError::Refused("nothing".into()).into()),
-            // What a script answers that found another value, and a statement that changed no row.
-            reply if about.old.is_some() && reply == 0 => Err(CallError::Refused("0".into()).into()),
-            _ => Ok(Vec::new()),
+        outcome.map(Vec::from_iter)
+    }
+
+    async fn transact(&mut self, node: &Arc<str>, place: &Place, steps: &[Step<'_>]) -> Result<Vec<Json>, Miss> {
+        let Some((first, ..)) = steps.first() else { return Ok(Vec::new()) };
+        let (dialect, _) = first.statement().expect("the requests of transactions are SQL");
+        let statements = steps.iter().filter_map(|(request, _, about)| Some(about.fill(request.statement()?.1)));
+        let queries: Vec<String> = ["BEGIN".into()].into_iter().chain(statements).chain(["COMMIT".into()]).collect();
+        let version = self.version;
+        let mut interpreters =
+            steps.iter().map(|&(request, intent, about)| Interpreter { request, intent, key: about.key, version });
+        match self.clients(first, place).sql.run(node, dialect, &queries).await {
+            Ok(results) => {
+                // The transaction has committed, so a step that reports a failure cannot make the whole transaction `fail`.
+                let uncertain = |miss: Miss| match miss.into() {
+                    CallError::NotSent(reason) | CallError::Refused(reason) | CallError::Lost(reason) => {
+                        Miss::Final(CallError::Lost(reason))
+                    }
+                };
+                let outcomes = interpreters.zip(results.into_iter().skip(1));
+                let outcomes = outcomes.map(|(interpreter, result)| sql::interpret_result(&interpreter, result));
+                outcomes.map(|outcome| outcome.map(Option::unwrap_or_default).map_err(uncertain)).collect()
+            }
+            Err(Failure { miss, message: None }) => Err(miss),
+            Err(Failure { miss, message: Some(message) }) => {
+                let listing = interpreters.clone().find(|it| it.declared(None, &message).is_some());
+                let interpreter = listing.or_else(|| interpreters.next()).expect("there is a first step");
+                let outcome = interpreter.with_overrides(&message, || Err(miss));
+                Err(outcome.err().unwrap_or(Miss::Final(CallError::Lost(message))))
+            }
         }
     }
-
-    async fn transact(
-        &mut self,
-        node: &Arc<str>,
-        place: &Place,
-        steps: &[(&Request, About<'_>)],
-    ) -> Result<Vec<Json>, Miss> {
-        let Some((first, _)) = steps.first() else { return Ok(Vec::new()) };
-        let (dialect, _) = first.statement().expect("the requests of transactions are SQL");
-        let statements = steps.iter().filter_map(|(request, about)| Some(about.fill(request.statement()?.1)));
-        let whole: Vec<String> = ["BEGIN".into()].into_iter().chain(statements).chain(["COMMIT".into()]).collect();
-        let answers = self.clients(first, place).sql.run(node, dialect, first, &whole).await?;
-        Ok(answers.into_iter().skip(1).take(steps.len()).collect())
-    }
-}
-
-/// The request as it is sent to `node`. JSON says that it is, unless the file has a `content-type` of its own.
-fn over_http(
-    node: &str,
-    method: &str,
-    path: &str,
-    request: &Request,
-    about: About<'_>,
-) -> Result<http::Request<Full<Bytes>>, CallError> {
-    let body = request.body.as_ref().map(|body| about.fill(body)).unwrap_or_default();
-    let mut built = http::Request::builder().method(method).uri(path).header(header::HOST, node);
-    let has_type = request.headers.keys().any(|name| name.eq_ignore_ascii_case("content-type"));
-    if !has_type && body.starts_with(['{', '[']) {
-        built = built.header(header::CONTENT_TYPE, "application/json");
-    }
-    for (name, value) in &request.headers {
-        built = built.header(name, about.fill(value));
-    }
-    built.body(Full::new(body.into())).map_err(|error| CallError::NotSent(format!("no request: {error}")))
 }

@@ -2,7 +2,11 @@
 
 use std::path::{Path, PathBuf};
 
+use serde::Deserialize;
+use toml::de::{DeTable, DeValue, Deserializer, ValueDeserializer};
+
 use super::ProgramCluster;
+use super::request_config::Login;
 use super::template::{OfNode, Template};
 use super::words::Words;
 use crate::unknown::meant;
@@ -10,6 +14,8 @@ use crate::untrusted::{self, shown};
 
 /// The largest file that is read, in bytes.
 const LARGEST_BYTES: u64 = 1 << 20;
+
+const LOGIN_KEYS: [&str; 3] = ["user", "password", "database"];
 
 /// What is wrong with a cluster's file.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -58,15 +64,45 @@ fn from_beside(word: Template<OfNode>, folder: &Path) -> Template<OfNode> {
 /// The cluster that a text describes; an `Err` has a line and what is wrong there.
 pub(super) fn parse(text: &str) -> Result<ProgramCluster, (usize, String)> {
     let line_of = |at: usize| 1 + text.get(..at).unwrap_or_default().matches('\n').count();
-    let cluster: ProgramCluster = toml::from_str(text)
-        .map_err(|error| (line_of(error.span().unwrap_or_default().start), shown(&cured(error.message()), 500)))?;
+    let located =
+        |error: toml::de::Error| (line_of(error.span().unwrap_or_default().start), shown(&cured(error.message()), 500));
+    let mut table = DeTable::parse(text).map_err(located)?;
+    let document = table.get_ref().clone();
+    let login = take_login(table.get_mut()).map_err(located)?;
+    let mut cluster = ProgramCluster::deserialize(Deserializer::from(table)).map_err(located)?;
+    if !cluster.apply_default_login(&login)
+        && let Some((key, _)) = LOGIN_KEYS.iter().find_map(|key| document.get_key_value(*key))
+    {
+        let reason =
+            format!("`{}` has no effect, because there is no `redis`, `sql` or `mysql` request", key.get_ref());
+        return Err((line_of(key.span().start), reason));
+    }
     if cluster.file.is_some() {
         let line = 1 + text.lines().position(|line| line.trim_start().starts_with("file")).unwrap_or_default();
         return Err((line, "there is no key `file` here: netsplit itself notes where it read this".into()));
     }
-    match cluster.flaw() {
-        None => Ok(cluster),
-        Some(flaw) => Err((line_of(text.find(&flaw.about).unwrap_or_default()), shown(&flaw.reason, 500))),
+    if let Some(flaw) = cluster.flaw() {
+        return Err((line_of(text.find(&flaw.about).unwrap_or_default()), shown(&flaw.reason, 500)));
+    }
+    match cluster.validate_requests() {
+        Ok(()) => Ok(cluster),
+        Err(error) => Err((line_of(offset_of(&document, &error.path)), shown(&error.reason, 500))),
+    }
+}
+
+/// Removes the top-level login keys. They are defaults for the requests and not fields of [`ProgramCluster`].
+fn take_login(table: &mut DeTable<'_>) -> Result<Login, toml::de::Error> {
+    let [user, password, database] = LOGIN_KEYS
+        .map(|key| table.remove(key).map(|value| String::deserialize(ValueDeserializer::from(value))).transpose());
+    Ok(Login { user: user?, password: password?, database: database? })
+}
+
+/// Returns the byte offset of the key at a TOML path.
+fn offset_of(table: &DeTable<'_>, path: &[String]) -> usize {
+    let Some((key, value)) = path.first().and_then(|first| table.get_key_value(first.as_str())) else { return 0 };
+    match value.get_ref() {
+        DeValue::Table(inner) if path.len() > 1 => offset_of(inner, &path[1..]),
+        _ => key.span().start,
     }
 }
 

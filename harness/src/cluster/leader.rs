@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use netsplit_systems::net::Net;
 
-use super::ProgramCluster;
-use super::answer::plain;
 use super::ask::{About, Asker};
 use super::route::{Place, Routes};
+use super::values::plain;
+use super::{ClientVersion, ProgramCluster};
 
 /// By these a node says that it leads itself.
 const ITSELF: [&str; 6] = ["true", "t", "1", "leader", "master", "primary"];
@@ -28,6 +28,7 @@ impl ProgramCluster {
             return Some(node.clone());
         }
         // A number is no name here: 1 could be either.
-        Routes::of(self, nodes).node(&Place::of(&answer).host.filter(|host| host.parse::<u64>().is_err())?)
+        Routes::of(self, nodes, ClientVersion::Current)
+            .node(&Place::of(&answer).host.filter(|host| host.parse::<u64>().is_err())?)
     }
 }

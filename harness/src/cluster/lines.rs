@@ -15,9 +15,8 @@ use netsplit_workloads::Op;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 
-use super::answer::brief;
-use super::client::{count, items, number, shown};
 use super::template::OfNode;
+use super::values::{brief, count, elements, history_value, register};
 use super::words::Words;
 
 /// A program that does what clients are to do.
@@ -116,10 +115,10 @@ pub(crate) fn answerer(line: &str) -> Option<String> {
 fn observed(workload: &str, op: &Op, value: Json) -> Result<Value, CallError> {
     let value = Some(value).filter(|value| !value.is_null());
     match (workload, op.f.as_str()) {
-        ("set", "read") | (_, "drain") => Ok(Value::list(items(value)?.iter().map(shown))),
+        ("set", "read") | (_, "drain") => Ok(Value::list(elements(value)?.iter().map(history_value))),
         ("counter", "read") => count(value),
         ("counter", _) => Ok(Value::Nil),
-        (_, "read" | "dequeue") => Ok(value.map_or(Value::Nil, |value| shown(&value))),
+        (_, "read" | "dequeue") => register(value),
         (_, "txn") => {
             let whole = || CallError::Lost("a transaction is answered with all its steps".into());
             let steps = value.as_ref().and_then(Json::as_array).filter(|steps| steps.len() == op.args.len());
@@ -127,8 +126,8 @@ fn observed(workload: &str, op: &Op, value: Json) -> Result<Value, CallError> {
                 if asked[0] != "r" {
                     return Ok(asked.clone());
                 }
-                let read = items(answer.get(2).filter(|read| !read.is_null()).cloned())?;
-                Ok(json!(["r", asked[1], read.iter().map(number).collect::<Vec<_>>()]))
+                let read = elements(answer.get(2).filter(|read| !read.is_null()).cloned())?;
+                Ok(json!(["r", asked[1], read]))
             });
             Ok(Op::new(&op.f, steps.collect::<Result<Vec<_>, CallError>>()?).value())
         }

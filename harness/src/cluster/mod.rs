@@ -16,10 +16,12 @@
 //! | `flaw` | what can't be, though it is well formed |
 //! | `limits` | the limits on its numbers and sizes |
 //! | [`template`], [`words`] | texts and commands with placeholders |
-//! | [`request`], `answer` | a request, and what may be concluded from its answer |
+//! | [`request`], `request_config`, `request_checks` | a request, its serialized form, and its validation |
+//! | `outcome`, `selector`, `values`, `membership` | the outcome and the value of a response, for all protocols |
+//! | `version` | the client behavior of each plan format |
 //! | [`workloads`] | what clients can do, and the requests that do it |
 //! | `client`, `ask`, [`route`] | operations as requests, and the nodes that they are sent to |
-//! | `connections`, `redis`, `sql`, `postgres`, `mysql` | the protocols, and what their errors mean |
+//! | `connections`, `protocol` | the HTTP, Redis, PostgreSQL and MySQL clients |
 //! | [`lines`] | clients that are programs, and what they read and write |
 //! | `leader` | whom a node takes for the leader |
 //! | `monotonic` | numbers of a node that never go down |
@@ -37,7 +39,6 @@
 //!
 //! A plan holds all of it, so that a capsule can be run without the file.
 
-mod answer;
 mod ask;
 mod client;
 mod connections;
@@ -48,24 +49,28 @@ mod leader;
 mod limits;
 pub mod lines;
 pub(crate) mod load;
+mod membership;
 mod monotonic;
 mod mounts;
-mod mysql;
 pub(crate) mod node_program;
 mod one_object;
-mod postgres;
+mod outcome;
 mod programs;
+mod protocol;
 pub mod ready_made;
 mod real_time;
-mod redis;
 pub mod request;
+mod request_checks;
+mod request_config;
 pub mod route;
-mod sql;
+mod selector;
 mod system;
 pub mod template;
 #[cfg(test)]
 mod tests;
 mod trust;
+mod values;
+mod version;
 mod version_manager;
 pub mod words;
 pub mod workloads;
@@ -76,7 +81,6 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-pub(crate) use answer::is_unreadable;
 pub use client::by_requests;
 pub use file::{BadFile, read};
 pub use identity::Programs;
@@ -91,6 +95,8 @@ use route::{Discover, Retry};
 pub use system::Promised;
 use template::{OfNode, OfPeer, Template};
 pub use trust::NotAllowed;
+pub(crate) use values::{is_oversized, is_unreadable};
+pub(crate) use version::{ClientVersion, PROGRAMS_FORMAT};
 use words::Words;
 use workloads::{Counter, Lists, Registers, Set, Transactions};
 
@@ -218,11 +224,6 @@ impl ProgramCluster {
     pub(crate) fn on(mut self, day: &str) -> ProgramCluster {
         self.date.get_or_insert_with(|| day.to_owned());
         self
-    }
-
-    /// Whether it is from a capsule of an earlier version, which has no date. Its clients behave as they did then, so that it replays.
-    pub(crate) fn is_of_earlier_version(&self) -> bool {
-        self.date.is_none()
     }
 
     /// What the clocks of its machines show when a run begins, since the epoch; `None` in the runs of earlier versions. It is late on that

@@ -6,9 +6,9 @@ use std::time::Duration;
 use netsplit_systems::net::Net;
 
 use super::ProgramCluster;
-use super::answer::{brief, plain};
 use super::ask::{About, Asker};
 use super::request::Request;
+use super::values::{brief, plain};
 
 impl ProgramCluster {
     /// What asks `node`, and no other one, for a number. An `Err` says why there is none.

@@ -7,76 +7,59 @@
 //! ```
 
 use std::collections::BTreeMap;
+use std::sync::LazyLock;
 
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
-
-use super::answer::VALUE;
-use super::sql::Dialect;
+use super::protocol::sql::Dialect;
+use super::request_config::RequestOptions;
+use super::selector::VALUE;
 use super::template::{OfRequest, Template};
 use super::words::Words;
 
 /// One request: over HTTP by the method that it names, or over the protocol of Redis, PostgreSQL or MySQL.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(remote = "Self", deny_unknown_fields)]
+///
+/// The keys `unknown`, `user`, `password` and `database`, and texts in `ok`, `refused` and `none`, have no fields. Set them by
+/// deserializing a request. They are stored with its path, command or statement.
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Request {
     /// The path of a GET.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub get: Option<Template<OfRequest>>,
     /// The path of a PUT.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub put: Option<Template<OfRequest>>,
     /// The path of a POST.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub post: Option<Template<OfRequest>>,
     /// The path of a PATCH.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub patch: Option<Template<OfRequest>>,
     /// The path of a DELETE.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub delete: Option<Template<OfRequest>>,
     /// The words of a command of Redis.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub redis: Option<Words<OfRequest>>,
     /// A statement for PostgreSQL, and for what speaks its protocol.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sql: Option<Template<OfRequest>>,
     /// A statement for MySQL, and for what speaks its protocol.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mysql: Option<Template<OfRequest>>,
     /// The port that it goes to, if not that of the cluster.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub port: Option<u16>,
     /// What is sent over HTTP.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub body: Option<Template<OfRequest>>,
     /// Headers, by their names.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub headers: BTreeMap<String, Template<OfRequest>>,
     /// The status that says that there is nothing; 404 if left out.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub none: Option<u16>,
     /// More statuses than 2xx that say that the request was done.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub ok: Vec<u16>,
     /// An error with one of these texts says that the request had no effect, and that another node may do it.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unavailable: Vec<String>,
     /// Where a refusal names the node to ask, written as `value` is.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub redirect: Option<String>,
     /// The header that has the value, in the place of the body.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub header: Option<String>,
     /// More statuses that say that the request had no effect.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub refused: Vec<u16>,
     /// Where in an answer the value is: a JSON pointer (RFC 6901), or a text around `{value}`; both may have `{key}`.
     /// All of the answer if left out. Where something is to be done,
     /// nothing or `false` there says that it was refused.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub value: Option<String>,
     /// Whether the value comes in base64.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub base64: bool,
 }
 
@@ -111,6 +94,31 @@ impl Request {
         self.calls()[0]
     }
 
+    /// Returns the settings that are not public fields.
+    pub(super) fn options(&self) -> &RequestOptions {
+        static DEFAULT: LazyLock<RequestOptions> = LazyLock::new(RequestOptions::default);
+        self.templates().next().and_then(Template::request_options).unwrap_or(&DEFAULT)
+    }
+
+    /// Stores the settings in the template of the path, the statement or the command's first word.
+    pub(super) fn set_options(&mut self, options: RequestOptions) {
+        let Request { get, put, post, patch, delete, redis, sql, mysql, .. } = self;
+        let texts = [get, put, post, patch, delete, sql, mysql].into_iter().flatten();
+        if let Some(template) = texts.chain(redis.as_mut().map(Words::first_mut)).next() {
+            template.set_request_options(options);
+        }
+    }
+
+    /// Returns all statuses in `none`.
+    pub(super) fn none_statuses(&self) -> impl Iterator<Item = u16> {
+        self.none.into_iter().chain(self.options().more_none.statuses.iter().copied())
+    }
+
+    /// Returns whether the request selects a part of the response as its value.
+    pub(super) fn has_selector(&self) -> bool {
+        self.value.is_some() || self.header.is_some()
+    }
+
     /// Its statement, if it is SQL.
     pub(super) fn statement(&self) -> Option<(Dialect, &Template<OfRequest>)> {
         if let Call::Sql(dialect, text) = self.call() { Some((dialect, text)) } else { None }
@@ -141,13 +149,13 @@ impl Request {
     }
 
     /// An `Err` says what can't be, and what to write.
-    fn check(&self) -> Result<(), String> {
+    pub(super) fn check(&self) -> Result<(), String> {
         match self.calls().as_slice() {
             [Call::Redis(_) | Call::Sql(..)] if self.body.is_some() || !self.headers.is_empty() => {
                 return Err("only HTTP has a `body` and `headers`: write all of it in `redis` or `sql`".into());
             }
             [Call::Redis(_) | Call::Sql(..)] if self.header.is_some() || !self.ok.is_empty() => {
-                return Err("only HTTP has `ok` and `header`: leave them out".into());
+                return Err("only HTTP has `header` and statuses in `ok`; remove them".into());
             }
             [Call::Http(_, path)] if !path.as_str().starts_with('/') => {
                 return Err(format!("the path `{}` has to begin with `/`", path.as_str()));
@@ -163,32 +171,25 @@ impl Request {
                 return Err(format!("`{key}` is a text with one `{VALUE}`, or a path in JSON: write `/{place}`"));
             }
         }
-        if self.unavailable.iter().any(String::is_empty) {
-            return Err("every error has the empty text: write the words that say that nothing was done".into());
+        let RequestOptions { ok_texts, refused_texts, more_none, unknown, .. } = self.options();
+        let texts = [ok_texts, refused_texts, &unknown.texts, &more_none.texts];
+        if texts.into_iter().flatten().chain(&self.unavailable).any(String::is_empty) {
+            return Err("an empty text would match every error and response; list the words to look for".into());
         }
-        if let Some(status) = self.ok.iter().find(|status| self.refused.contains(status)) {
-            return Err(format!("{status} can't be both `ok` and `refused`"));
-        }
-        let statuses = self.refused.iter().chain(&self.none).chain(&self.ok);
-        statuses
-            .clone()
-            .find(|status| !(100..600).contains(*status))
-            .map_or(Ok(()), |status| Err(format!("{status} is no status of HTTP: they go from 100 to 599")))
+        let keys = ["ok", "refused", "unknown", "none"];
+        no_overlap(&keys, &[&self.ok, &self.refused, &unknown.statuses]).and_then(|()| no_overlap(&keys, &texts))
     }
 }
 
-impl Serialize for Request {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        Request::serialize(self, serializer)
+/// Rejects an entry that is in two of the lists, which are named by `keys`.
+fn no_overlap<T: Ord + std::fmt::Debug>(keys: &[&str], lists: &[&Vec<T>]) -> Result<(), String> {
+    let mut seen = BTreeMap::new();
+    for (key, entry) in keys.iter().zip(lists).flat_map(|(key, list)| list.iter().map(move |entry| (key, entry))) {
+        if let Some(other) = seen.insert(entry, key).filter(|other| *other != key) {
+            return Err(format!("{entry:?} cannot be both `{other}` and `{key}`"));
+        }
     }
-}
-
-impl<'de> Deserialize<'de> for Request {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Request, D::Error> {
-        let request = Request::deserialize(deserializer)?;
-        request.check().map_err(serde::de::Error::custom)?;
-        Ok(request)
-    }
+    Ok(())
 }
 
 #[cfg(test)]
@@ -212,7 +213,8 @@ mod tests {
             ("get = '/'\nunavailable = ['']", "every error"),
             ("get = '/'\nok = [503]\nrefused = [503]", "both"),
             ("mysql = 'DO 1'\nok = [302]", "only HTTP"),
-            ("get = \"/\"\nnone = 7", "no status"),
+            ("get = \"/\"\nnone = 7", "not an HTTP status"),
+            ("get = '/'\nok = ['a']\nunknown = ['a']", "both `ok` and `unknown`"),
         ] {
             let error = request(wrong).expect_err("it is wrong");
             assert!(error.contains(word), "{error}");

@@ -8,10 +8,10 @@ use std::sync::Arc;
 use netsplit_systems::net::call::CallError;
 use serde::{Deserialize, Serialize};
 
-use super::ProgramCluster;
 use super::node_program::node_address;
 use super::programs::split;
 use super::request::Request;
+use super::{ClientVersion, ProgramCluster};
 
 /// Where a request is sent again that had no effect.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -99,14 +99,14 @@ pub(super) struct Routes {
 }
 
 impl Routes {
-    pub(super) fn of(cluster: &ProgramCluster, nodes: &[String]) -> Routes {
+    pub(super) fn of(cluster: &ProgramCluster, nodes: &[String], version: ClientVersion) -> Routes {
         let shared = |nodes: &[String]| nodes.iter().map(|node| node.as_str().into()).collect::<Vec<Arc<str>>>();
         let (asked, nodes) = (shared(&cluster.asked(nodes)), shared(nodes));
         let discover = cluster.discover.as_ref().map(|Discover { at, ask }| {
             let of_kind = |kind: &str| nodes.iter().filter(|node| split(node).0 == kind).cloned().collect();
             (ask.clone(), at.as_deref().map_or_else(|| asked.clone(), of_kind))
         });
-        let usual = if cluster.is_of_earlier_version() { Retry::Never } else { Retry::AnyNode };
+        let usual = if version == ClientVersion::Format4Undated { Retry::Never } else { Retry::AnyNode };
         Routes { retry: cluster.retry.unwrap_or(usual), discover, nodes, asked, real_time: cluster.real_time }
     }
 

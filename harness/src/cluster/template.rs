@@ -10,6 +10,7 @@ use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
+use super::request_config::RequestOptions;
 use crate::unknown::meant;
 
 /// Where a text stands, which decides what may be in it.
@@ -67,6 +68,8 @@ impl Place for OfRequest {
 pub struct Template<P> {
     text: String,
     place: PhantomData<P>,
+    /// The additional settings of the request that this template is the path, command or statement of.
+    request_options: Option<Box<RequestOptions>>,
 }
 
 /// A text, or the name between braces with what is done to its value.
@@ -128,12 +131,12 @@ impl<P: Place> Template<P> {
             Part::Text(text) => text.to_owned(),
             Part::Name { name, is_base64 } => format!("{{{{{name}{}}}}}", if is_base64 { BASE64 } else { "" }),
         };
-        Template { text: parts(text).into_iter().map(part).collect(), place: PhantomData }
+        Template { text: parts(text).into_iter().map(part).collect(), place: PhantomData, request_options: None }
     }
 
     /// An `Err` names the first placeholder that there is not here.
     pub fn new(text: impl Into<String>) -> Result<Template<P>, String> {
-        let template = Template { text: text.into(), place: PhantomData };
+        let template = Template { text: text.into(), place: PhantomData, request_options: None };
         let unknown = template.names().find(|name| !(P::NAMES.contains(name) || P::HAS_NODES && may_be_node(name)));
         match unknown {
             None => Ok(template),
@@ -171,6 +174,16 @@ impl<P: Place> Template<P> {
             Part::Name { name, is_base64: true } => BASE64_STANDARD.encode(value(name)),
         });
         filled.collect()
+    }
+}
+
+impl Template<OfRequest> {
+    pub(super) fn request_options(&self) -> Option<&RequestOptions> {
+        self.request_options.as_deref()
+    }
+
+    pub(super) fn set_request_options(&mut self, options: RequestOptions) {
+        self.request_options = (options != RequestOptions::default()).then(|| Box::new(options));
     }
 }
 

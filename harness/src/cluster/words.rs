@@ -15,6 +15,11 @@ use super::template::{Place, Template};
 pub struct Words<P>(Vec<Template<P>>);
 
 impl<P> Words<P> {
+    /// Returns the first word.
+    pub(super) fn first_mut(&mut self) -> &mut Template<P> {
+        &mut self.0[0]
+    }
+
     /// Changes some of the words.
     pub(super) fn map(self, change: impl FnMut(Template<P>) -> Template<P>) -> Words<P> {
         Words(self.0.into_iter().map(change).collect())

@@ -101,7 +101,14 @@ impl Deployment for Speaking<'_> {
         self.options.scripts(seed, shape)
     }
 
-    fn client(&self, _workload: &Workload, _nodes: &[String], net: Net, deadline: Duration) -> Box<dyn Client> {
+    fn client(
+        &self,
+        _workload: &Workload,
+        _nodes: &[String],
+        _plan_format: u32,
+        net: Net,
+        deadline: Duration,
+    ) -> Box<dyn Client> {
         self.options.client(&net, deadline)
     }
 

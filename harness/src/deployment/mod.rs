@@ -134,7 +134,14 @@ pub(crate) trait Deployment {
     }
 
     /// A client, each of whose calls has this deadline.
-    fn client(&self, workload: &Workload, nodes: &[String], net: Net, deadline: Duration) -> Box<dyn Client>;
+    fn client(
+        &self,
+        workload: &Workload,
+        nodes: &[String],
+        plan_format: u32,
+        net: Net,
+        deadline: Duration,
+    ) -> Box<dyn Client>;
 
     /// The checkers that judge a history.
     fn checkers(&self, workload: &Workload, promise: Promise) -> Vec<Box<dyn Checker>> {

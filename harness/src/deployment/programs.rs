@@ -89,8 +89,15 @@ impl Deployment for Described<'_> {
         self.0.fitted(workload.name, scripts)
     }
 
-    fn client(&self, workload: &Workload, nodes: &[String], net: Net, deadline: Duration) -> Box<dyn Client> {
-        self.0.client(workload.name, nodes, &net, deadline)
+    fn client(
+        &self,
+        workload: &Workload,
+        nodes: &[String],
+        plan_format: u32,
+        net: Net,
+        deadline: Duration,
+    ) -> Box<dyn Client> {
+        self.0.client(workload.name, nodes, &net, deadline, self.0.client_version(plan_format))
     }
 
     fn programs(&self, run: &Size<'_>) -> Result<Option<Installed>, NotAllowed> {

@@ -68,7 +68,14 @@ impl Deployment for RustNodes {
         }))
     }
 
-    fn client(&self, workload: &Workload, _nodes: &[String], net: Net, deadline: Duration) -> Box<dyn Client> {
+    fn client(
+        &self,
+        workload: &Workload,
+        _nodes: &[String],
+        _plan_format: u32,
+        net: Net,
+        deadline: Duration,
+    ) -> Box<dyn Client> {
         (workload.client)(net, deadline)
     }
 }

@@ -147,7 +147,10 @@ pub fn judge(case: &Case, recording: &Recording) -> Results {
     let deployment = case.deployment();
     let is_contradicted = verdicts.iter().any(|judged| judged.verdict.is_invalid());
     let crash_loops = if deployment.is_described() { crash_loops::find(case, recording) } else { Vec::new() };
-    let unusable = unusable(case, recording)
+    let oversized = deployment.is_described().then(|| setup::oversized_response(case, recording)).flatten();
+    let unusable = oversized
+        .clone()
+        .or_else(|| unusable(case, recording))
         .or_else(|| deployment.is_described().then(|| setup::mistake(case, recording, is_contradicted))?)
         .map(|reason| match crash_loops.first() {
             Some(Mistake { node, text, .. }) => format!("{reason}. Node {node} {text}"),
@@ -159,7 +162,7 @@ pub fn judge(case: &Case, recording: &Recording) -> Results {
     if unusable.is_none() {
         verdicts.extend(monotonic::judged(&recording.readings));
     }
-    if deployment.is_described() {
+    if deployment.is_described() && oversized.is_none() {
         let mut crashes = if case.is_beyond() { Vec::new() } else { crashes::of(case, recording) };
         // The report of a crash or of a stuck node already shows why the program exits.
         if crashes.is_empty() && unusable.is_none() && recording.stuck.is_empty() {

@@ -43,6 +43,17 @@ pub(super) fn mistake(case: &Case, recording: &Recording, is_contradicted: bool)
     run.never_written().or_else(|| run.never_read(case)).or_else(|| is_contradicted.then(|| run.apart())?)
 }
 
+/// Reports a response that exceeded a limit before any fault. The client then closes the connection, which can crash the server.
+pub(super) fn oversized_response(case: &Case, recording: &Recording) -> Option<String> {
+    let operations = recording.history.operations().ok()?;
+    let (completion, error) = operations.iter().find_map(|operation| {
+        let completion = operation.completion?;
+        Some((completion, completion.error.as_deref().filter(|error| crate::cluster::is_oversized(error))?))
+    })?;
+    let reason = format!("a `{}` got an {}", completion.f, error.trim_start_matches("lost: "));
+    Disturbances::of(case, recording).none_until(completion.time).then_some(reason)
+}
+
 /// The complaint that nodes logged most often, as the end of a reason; empty if there is none. It may be harmless.
 pub(super) fn most_frequent_complaint(run_log: &str) -> String {
     let mut complaints = BTreeMap::new();

@@ -15,7 +15,7 @@ use netsplit_systems::node::REDIS;
 use netsplit_systems::system::{Claim, System};
 use netsplit_workloads::{Client, Planned, Promise, Shape, Workload};
 
-use crate::cluster::ProgramCluster;
+use crate::cluster::{PROGRAMS_FORMAT, ProgramCluster};
 use crate::deployment::{self, Deployment};
 use crate::plan::SYNC_TAKES;
 use crate::plan::faults::Faults;
@@ -102,7 +102,7 @@ impl Case {
             link.ms = deployment.link_ms(&link.b, &timing).unwrap_or(link.ms);
         }
         let plan = Plan {
-            format: FORMAT,
+            format: if registry.cluster().is_some() { PROGRAMS_FORMAT } else { FORMAT },
             seed,
             system: system.name.into(),
             workload: workload.name.into(),
@@ -154,7 +154,7 @@ impl Case {
 
     /// A client for its workload; each of its calls has the plan's deadline.
     pub(crate) fn client(&self, net: Net) -> Box<dyn Client> {
-        self.deployment().client(self.workload, &self.nodes, net, Duration::from_millis(self.deadline_ms))
+        self.deployment().client(self.workload, &self.nodes, self.format, net, Duration::from_millis(self.deadline_ms))
     }
 
     /// The checkers that judge its history, for what was promised.

@@ -23,7 +23,7 @@ use crate::deployment;
 use crate::registry::{NotServed, Registry, Unknown};
 pub use latency::LinkLatency;
 
-/// The version of the plan's form and of what a plan makes a run do.
+/// The format version of plans for simulated systems. Plans for real programs have format 5, or this format in older capsules.
 pub const FORMAT: u32 = 4;
 
 /// The nemesis of a plan whose schedule was not drawn but given: its fault families are those of the faults themselves.

@@ -10,6 +10,7 @@ mod hostile_output;
 mod isolation;
 mod keys;
 mod protocols;
+mod responses;
 mod routes;
 mod shrinking;
 mod verdicts;

@@ -8,9 +8,10 @@ use std::time::Duration;
 
 use axum::Router;
 use axum::routing::get;
-use bytes::Bytes;
+use bytes::{Bytes, BytesMut};
 use futures::future::LocalBoxFuture;
 use http_body_util::{BodyExt, Full};
+use hyper::body::{Body, Incoming};
 use hyper::client::conn::http1::SendRequest;
 use hyper::{Request, Response};
 use hyper_util::rt::TokioIo;
@@ -58,6 +59,8 @@ pub struct Client {
     port: u16,
     deadline: Duration,
     connections: BTreeMap<Arc<str>, SendRequest<Full<Bytes>>>,
+    /// The maximum size of a response body in bytes, and the error for a larger body.
+    body_limit: Option<(usize, CallError)>,
     /// Numbers that answers gave its user for later, by name: the tokens of locks.
     pub notes: BTreeMap<String, u64>,
 }
@@ -65,7 +68,14 @@ pub struct Client {
 impl Client {
     /// A client whose calls take at most `deadline`.
     pub fn new(net: Net, deadline: Duration) -> Client {
-        Client { net, port: HTTP_PORT, deadline, connections: BTreeMap::new(), notes: BTreeMap::new() }
+        Client {
+            net,
+            port: HTTP_PORT,
+            deadline,
+            connections: BTreeMap::new(),
+            body_limit: None,
+            notes: BTreeMap::new(),
+        }
     }
 
     /// The same, for servers that listen on another port than [`HTTP_PORT`].
@@ -74,10 +84,19 @@ impl Client {
         Client { port, ..self }
     }
 
+    /// Makes a call fail with `error` as soon as the response body is known to exceed `max_bytes`.
+    #[must_use]
+    pub fn with_body_limit(self, max_bytes: usize, error: CallError) -> Client {
+        Client { body_limit: Some((max_bytes, error)), ..self }
+    }
+
     /// Another client of the same host, with connections of its own, to ask side by side.
     #[must_use]
     pub fn fork(&self) -> Client {
-        Client::new(self.net.clone(), self.deadline).on_port(self.port)
+        Client {
+            body_limit: self.body_limit.clone(),
+            ..Client::new(self.net.clone(), self.deadline).on_port(self.port)
+        }
     }
 
     /// Sends `request` to `node` and awaits the whole answer.
@@ -88,15 +107,31 @@ impl Client {
         let exchange = async {
             let response = connection.send_request(request).await?;
             let (head, body) = response.into_parts();
-            Ok::<_, hyper::Error>(Response::from_parts(head, body.collect().await?.to_bytes()))
+            Ok::<_, hyper::Error>(self.read_body(body).await?.map(|body| Response::from_parts(head, body)))
         };
         match tokio::time::timeout(left, exchange).await {
             Ok(Ok(response)) => {
+                let response = response?;
                 self.connections.insert(node.clone(), connection);
                 Ok(response)
             }
             Ok(Err(error)) => Err(CallError::Lost(format!("the connection to {node} broke: {error}"))),
             Err(_) => Err(CallError::Lost(format!("{node} did not answer within {:?}", self.deadline))),
+        }
+    }
+
+    /// Reads a whole body. The inner error is that of the body limit.
+    async fn read_body(&self, mut body: Incoming) -> hyper::Result<Result<Bytes, CallError>> {
+        let mut bytes = BytesMut::new();
+        loop {
+            let min_bytes = body.size_hint().lower().saturating_add(bytes.len() as u64);
+            if let Some((_, error)) = self.body_limit.as_ref().filter(|(max_bytes, _)| min_bytes > *max_bytes as u64) {
+                return Ok(Err(error.clone()));
+            }
+            let Some(frame) = body.frame().await else { return Ok(Ok(bytes.freeze())) };
+            if let Some(data) = frame?.data_ref() {
+                bytes.extend_from_slice(data);
+            }
         }
     }
 

@@ -18,7 +18,7 @@ use tokio::time::{sleep, timeout};
 
 use super::NoPrograms;
 use super::engine::Programs;
-use crate::cluster::ProgramCluster;
+use crate::cluster::ClientVersion;
 use crate::cluster::lines::{answer, answerer, question};
 use crate::plan::CLIENTS;
 use crate::plan::case::Case;
@@ -74,7 +74,8 @@ impl Programs {
             deadline,
             drain_deadline: deadline * DRAIN_PATIENCE,
             hold: cluster.and_then(|cluster| cluster.client.as_ref()?.hold).unwrap_or(HOLD),
-            restarts_after_info: cluster.is_some_and(ProgramCluster::is_of_earlier_version),
+            restarts_after_info: cluster
+                .is_some_and(|it| it.client_version(case.plan.format) == ClientVersion::Format4Undated),
             running: None,
             ended_at: None,
         }))

@@ -21,7 +21,7 @@ fn silent_nodes_are_apart_only_if_none_counts_the_increments_of_another() {
 fn reads_that_never_show_a_write_are_not_judged() {
     for (read, said) in [
         ("value = '/value'\nget = '/", "the last answered nil"),
-        ("value = 'Value: {value}'\nget = '/", "is not like `Value: {value}`"),
+        ("value = 'Value: {value}'\nget = '/", "does not match `Value: {value}`"),
         ("get = '/other-", "asks where writes go"),
     ] {
         let run = Project::store("json", "", "").changed("get = '/", read).run(2);

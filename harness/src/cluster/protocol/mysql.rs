@@ -1,0 +1,235 @@
+//! The MySQL client, which uses the text protocol of version 4.1 with EOF packets.
+//!
+//! Sources: the MySQL documentation, "Client/Server Protocol" and "Server Error Message Reference".
+
+use bytes::{Buf, BufMut, Bytes, BytesMut};
+use serde_json::Value as Json;
+use sha1::{Digest, Sha1};
+
+use super::sql::{ErrorClass, QueryError, QueryResult};
+use super::statements::verbs;
+use super::wire::{Transport, Wire, WireError};
+use crate::cluster::request_config::Login;
+use crate::cluster::values::brief;
+
+/// `LONG_PASSWORD`, `PROTOCOL_41`, `TRANSACTIONS`, `SECURE_CONNECTION`, `MULTI_STATEMENTS`, `MULTI_RESULTS` and `PLUGIN_AUTH`.
+/// `FOUND_ROWS` is off, so that `SET v = IF(v = old, new, v)` counts a row only if it changed.
+const CAPABILITIES: u32 = 1 | (1 << 9) | (1 << 13) | (1 << 15) | (1 << 16) | (1 << 17) | (1 << 19);
+const CONNECT_WITH_DB: u32 = 1 << 3;
+
+/// Server status flags.
+const IN_TRANSACTION: u16 = 1;
+const AUTOCOMMIT: u16 = 1 << 1;
+const MORE_RESULTS: u16 = 1 << 3;
+
+const UTF8MB4: u8 = 45;
+const COM_QUERY: u8 = 3;
+const TYPE_BIT: u8 = 16;
+const NATIVE_PASSWORD: &[u8] = b"mysql_native_password";
+
+/// A packet of this length is continued in the next packet.
+const MAX_PACKET_BYTES: u32 = 0xFF_FFFF;
+
+/// The first bytes of packets.
+const OK: u8 = 0;
+const NULL: u8 = 0xFB;
+const EOF: u8 = 0xFE;
+const ERROR: u8 = 0xFF;
+
+/// The statements whose count of affected rows is meaningful. The protocol reports 0 for all others, such as `COMMIT`.
+const CHANGES_ROWS: &[&str] = &["INSERT", "UPDATE", "DELETE", "REPLACE", "WITH"];
+
+fn classify_error(code: u16, sqlstate: &str) -> ErrorClass {
+    match code {
+        // A Galera node without a quorum, or a read-only server.
+        1047 | 1290 | 1792 | 1836 => ErrorClass::Unavailable,
+        // A row that changed since it was read, a lock wait timeout, or a deadlock.
+        1020 | 1205 | 1213 => ErrorClass::RolledBack,
+        _ if ["21", "22", "23", "3D", "42"].iter().any(|class| sqlstate.starts_with(class)) => ErrorClass::RolledBack,
+        _ => ErrorClass::Unknown,
+    }
+}
+
+/// Starts a session in autocommit mode. A non-empty password requires the `mysql_native_password` plugin.
+pub(super) async fn log_in(wire: &mut Wire<impl Transport>, login: &Login) -> Result<(), QueryError> {
+    let user = login.user.as_deref().unwrap_or("root");
+    let password = login.password.as_deref().unwrap_or_default();
+    let database = login.database.as_deref().filter(|name| !name.is_empty());
+    let salt = greeting_salt(&receive(wire).await?).ok_or_else(|| invalid("greeting"))?;
+    let proof = native_password_proof(password, &salt);
+    let mut hello = BytesMut::new();
+    hello.put_u32_le(CAPABILITIES | database.map_or(0, |_| CONNECT_WITH_DB));
+    hello.put_u32_le(MAX_PACKET_BYTES);
+    hello.put_u8(UTF8MB4);
+    hello.put_bytes(0, 23);
+    hello.put_slice(user.as_bytes());
+    hello.put_slice(&[0, u8::try_from(proof.len()).expect("a SHA-1 digest has 20 bytes")]);
+    hello.put_slice(&proof);
+    for text in database.map(str::as_bytes).into_iter().chain([NATIVE_PASSWORD]) {
+        hello.put_slice(text);
+        hello.put_u8(0);
+    }
+    send(wire, 1, &hello).await?;
+    let mut response = receive(wire).await?;
+    // The server can switch to another plugin or salt. Every plugin represents an empty password as an empty packet.
+    if let Some(switch) = response.strip_prefix(&[EOF]) {
+        let salt = switch.strip_prefix(NATIVE_PASSWORD).and_then(|rest| rest.get(1..21));
+        if salt.is_some() || password.is_empty() {
+            send(wire, 3, &native_password_proof(password, salt.unwrap_or_default())).await?;
+            response = receive(wire).await?;
+        }
+    }
+    if !response.starts_with(&[OK]) {
+        let hint = "use mysql_native_password or an empty password";
+        return Err(QueryError::Client(format!("unsupported authentication plugin for `{user}`; {hint}")));
+    }
+    if parse_ok(response).ok_or_else(|| invalid("OK packet"))?.1 & AUTOCOMMIT == 0 {
+        query(wire, "SET autocommit = 1").await?;
+    }
+    Ok(())
+}
+
+/// Returns the two parts of the salt in the server's greeting. The second part is optional.
+fn greeting_salt(greeting: &[u8]) -> Option<Vec<u8>> {
+    let after_version = greeting.splitn(2, |byte| *byte == 0).nth(1)?;
+    Some([after_version.get(4..12)?, after_version.get(31..43).unwrap_or_default()].concat())
+}
+
+/// Computes `SHA1(password) XOR SHA1(salt + SHA1(SHA1(password)))`.
+fn native_password_proof(password: &str, salt: &[u8]) -> Vec<u8> {
+    if password.is_empty() {
+        return Vec::new();
+    }
+    let hash = Sha1::digest(password);
+    let mask = Sha1::new().chain_update(salt).chain_update(Sha1::digest(hash)).finalize();
+    hash.iter().zip(mask).map(|(a, b)| a ^ b).collect()
+}
+
+/// Runs a query, which may consist of several statements or call a procedure.
+pub(super) async fn query(wire: &mut Wire<impl Transport>, sql: &str) -> Result<QueryResult, QueryError> {
+    send(wire, 0, &[&[COM_QUERY], sql.as_bytes()].concat()).await?;
+    let mut verbs = verbs(sql).into_iter().peekable();
+    let (mut result, mut may_have_committed) = (QueryResult::default(), false);
+    loop {
+        let (content, status) = match read_result(wire).await {
+            // Unlike PostgreSQL, MySQL commits each statement of a query separately.
+            Err(QueryError::Server(message, _)) if may_have_committed => {
+                return Err(QueryError::Server(message, ErrorClass::Unknown));
+            }
+            other => other?,
+        };
+        match content {
+            Content::AffectedRows(count) => {
+                let is_meaningful = verbs.next().is_some_and(|verb| CHANGES_ROWS.contains(&verb.as_str()));
+                result.row_counts.extend(is_meaningful.then_some(count));
+            }
+            Content::Rows(rows) => {
+                // A procedure returns any number of result sets, followed by an OK packet.
+                verbs.next_if(|verb| verb != "CALL");
+                result.result_sets.push(rows);
+            }
+        }
+        result.in_transaction = status & IN_TRANSACTION != 0;
+        may_have_committed |= !result.in_transaction;
+        if status & MORE_RESULTS == 0 {
+            return Ok(result);
+        }
+    }
+}
+
+/// The content of one result.
+enum Content {
+    AffectedRows(u64),
+    /// The first column of each row.
+    Rows(Vec<Json>),
+}
+
+/// Reads one result and the status flags that follow it.
+async fn read_result(wire: &mut Wire<impl Transport>) -> Result<(Content, u16), QueryError> {
+    let mut first = receive(wire).await?;
+    if first.starts_with(&[OK]) {
+        let (count, status) = parse_ok(first).ok_or_else(|| invalid("OK packet"))?;
+        return Ok((Content::AffectedRows(count), status));
+    }
+    let column_count = take_integer(&mut first).ok_or_else(|| invalid("column count"))?;
+    let column_type = column_type(receive(wire).await?).ok_or_else(|| invalid("column definition"))?;
+    // This skips the other columns and the EOF packet after them.
+    for _ in 0..column_count {
+        receive(wire).await?;
+    }
+    let mut rows = Vec::new();
+    loop {
+        let packet = receive(wire).await?;
+        if let [EOF, _, _, low, high] = *packet {
+            return Ok((Content::Rows(rows), u16::from_le_bytes([low, high])));
+        }
+        rows.push(first_column(packet, column_type).ok_or_else(|| invalid("row"))?);
+    }
+}
+
+async fn send(wire: &mut Wire<impl Transport>, sequence: u8, body: &[u8]) -> Result<(), QueryError> {
+    let length = u32::try_from(body.len()).ok().filter(|length| *length < MAX_PACKET_BYTES);
+    let length = length.ok_or_else(|| QueryError::Client("the query exceeds the limit of 16 MiB".into()))?;
+    Ok(wire.send(&[&length.to_le_bytes()[..3], &[sequence], body].concat()).await?)
+}
+
+/// Reads the next packet. An error packet becomes an `Err`. A packet that is continued always exceeds the response limit.
+async fn receive(wire: &mut Wire<impl Transport>) -> Result<Bytes, QueryError> {
+    let length = wire.take(4).await?.get_u32_le() & MAX_PACKET_BYTES;
+    let body = wire.take(length as usize).await?.freeze();
+    if body.starts_with(&[ERROR]) { Err(server_error(body.slice(1..))) } else { Ok(body) }
+}
+
+fn invalid(part: &str) -> WireError {
+    WireError::malformed(format!("invalid MySQL {part}"))
+}
+
+/// Returns the count of affected rows and the status flags.
+fn parse_ok(mut packet: Bytes) -> Option<(u64, u16)> {
+    packet.try_get_u8().ok()?;
+    let (count, _last_insert_id) = (take_integer(&mut packet)?, take_integer(&mut packet)?);
+    Some((count, packet.try_get_u16_le().ok()?))
+}
+
+/// Consumes a length-encoded integer.
+fn take_integer(bytes: &mut Bytes) -> Option<u64> {
+    match bytes.try_get_u8().ok()? {
+        NULL | ERROR => None,
+        0xFC => bytes.try_get_uint_le(2).ok(),
+        0xFD => bytes.try_get_uint_le(3).ok(),
+        0xFE => bytes.try_get_u64_le().ok(),
+        small => Some(small.into()),
+    }
+}
+
+/// Consumes a length-encoded string.
+fn take_string(bytes: &mut Bytes) -> Option<Bytes> {
+    let length = usize::try_from(take_integer(bytes)?).ok()?;
+    (length <= bytes.len()).then(|| bytes.split_to(length))
+}
+
+/// Returns the type in a column definition. It follows six names, the character set and the column length.
+fn column_type(mut definition: Bytes) -> Option<u8> {
+    for _ in 0..6 {
+        take_string(&mut definition)?;
+    }
+    definition.get(7).copied()
+}
+
+fn first_column(mut row: Bytes, column_type: u8) -> Option<Json> {
+    if row.starts_with(&[NULL]) {
+        return Some(Json::Null);
+    }
+    let mut value = take_string(&mut row)?;
+    Some(match value.len() {
+        length @ 1..=8 if column_type == TYPE_BIT => value.get_uint(length).into(),
+        _ => String::from_utf8_lossy(&value).into(),
+    })
+}
+
+fn server_error(mut body: Bytes) -> QueryError {
+    let code = body.try_get_u16_le().unwrap_or_default();
+    let text = String::from_utf8_lossy(&body);
+    let (sqlstate, message) = text.strip_prefix('#').and_then(|rest| rest.split_at_checked(5)).unwrap_or(("", &text));
+    QueryError::Server(format!("{} ({code})", brief(message)), classify_error(code, sqlstate))
+}

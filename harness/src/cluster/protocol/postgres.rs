@@ -1,0 +1,181 @@
+//! The PostgreSQL client, which uses the simple query protocol. `postgres-protocol` encodes and decodes the messages.
+//!
+//! Sources: the PostgreSQL documentation, "Frontend/Backend Protocol" and "PostgreSQL Error Codes".
+
+use std::collections::BTreeMap;
+use std::io;
+
+use bytes::{Buf, BytesMut};
+use fallible_iterator::FallibleIterator;
+use postgres_protocol::authentication::{md5_hash, sasl::SCRAM_SHA_256};
+use postgres_protocol::message::backend::{DataRowBody, ErrorResponseBody, Message};
+use postgres_protocol::message::frontend;
+use serde_json::Value as Json;
+
+use super::scram;
+use super::sql::{ErrorClass, QueryError, QueryResult};
+use super::wire::{Transport, Wire, WireError};
+use crate::cluster::request_config::Login;
+use crate::cluster::values::brief;
+
+/// The default user and the default database.
+const DEFAULT_NAME: &str = "postgres";
+
+/// The SQLSTATE classes that roll a statement back. The classes for connections (08), resources (53), operators (57), the system (58)
+/// and internal errors (XX) are absent, because a pooler or a distributed database may raise them while a commit continues.
+const ROLLED_BACK: &[&str] = &["0A", "21", "22", "23", "25", "28", "3D", "3F", "40", "42", "44", "54", "55", "P0"];
+
+/// The OIDs of the column types whose text needs decoding.
+const BOOL: u32 = 16;
+const BYTEA: u32 = 17;
+const VOID: u32 = 2278;
+
+/// Classifies an error that does not end the connection.
+fn classify_error(sqlstate: &str) -> ErrorClass {
+    match sqlstate {
+        // statement_completion_unknown
+        "40003" => ErrorClass::Unknown,
+        // read_only_sql_transaction, which is a standby's response to a write
+        "25006" => ErrorClass::Unavailable,
+        _ if ROLLED_BACK.iter().any(|class| sqlstate.starts_with(class)) => ErrorClass::RolledBack,
+        _ => ErrorClass::Unknown,
+    }
+}
+
+/// Starts a session with the `trust`, `password`, `md5` or `scram-sha-256` authentication method.
+pub(super) async fn log_in(wire: &mut Wire<impl Transport>, login: &Login) -> Result<(), QueryError> {
+    let user = login.user.as_deref().unwrap_or(DEFAULT_NAME);
+    let database = login.database.as_deref().unwrap_or(DEFAULT_NAME);
+    let no_password = || QueryError::Client(format!("the server requires a password for `{user}`; set `password`"));
+    let password = || login.password.as_deref().ok_or_else(no_password);
+    send(wire, |out| frontend::startup_message([("user", user), ("database", database)], out)).await?;
+    // SCRAM takes two messages from the client, and the other methods take one.
+    for _ in 0..3 {
+        match receive(wire).await? {
+            Message::AuthenticationOk | Message::AuthenticationSaslFinal(_) => {
+                return read_results(wire).await.map(drop);
+            }
+            Message::AuthenticationCleartextPassword => {
+                let password = password()?;
+                send(wire, |out| frontend::password_message(password.as_bytes(), out)).await?;
+            }
+            Message::AuthenticationMd5Password(body) => {
+                let hash = md5_hash(user.as_bytes(), password()?.as_bytes(), body.salt());
+                send(wire, |out| frontend::password_message(hash.as_bytes(), out)).await?;
+            }
+            Message::AuthenticationSasl(_) => {
+                password()?;
+                let first = scram::CLIENT_FIRST.as_bytes();
+                send(wire, |out| frontend::sasl_initial_response(SCRAM_SHA_256, first, out)).await?;
+            }
+            Message::AuthenticationSaslContinue(body) => {
+                let response = scram::client_final(scram::CLIENT_FIRST, body.data(), password()?);
+                let response = response.ok_or_else(|| WireError::malformed("invalid SCRAM challenge"))?;
+                send(wire, |out| frontend::sasl_response(response.as_bytes(), out)).await?;
+            }
+            Message::ErrorResponse(body) => return Err(server_error(&body)?.0),
+            _ => break,
+        }
+    }
+    Err(QueryError::Client("unsupported authentication method; use trust, password, md5 or scram-sha-256".into()))
+}
+
+/// Runs a query, which may consist of several statements.
+pub(super) async fn query(wire: &mut Wire<impl Transport>, sql: &str) -> Result<QueryResult, QueryError> {
+    send(wire, |out| frontend::query(sql, out)).await?;
+    read_results(wire).await
+}
+
+async fn send(
+    wire: &mut Wire<impl Transport>,
+    encode: impl FnOnce(&mut BytesMut) -> io::Result<()>,
+) -> Result<(), QueryError> {
+    let mut message = BytesMut::new();
+    encode(&mut message).map_err(|error| QueryError::Client(format!("invalid request: {error}")))?;
+    Ok(wire.send(&message).await?)
+}
+
+async fn receive(wire: &mut Wire<impl Transport>) -> Result<Message, WireError> {
+    // The length is checked here because `Message::parse` allocates as much memory as the header announces.
+    let length = (&wire.peek(5).await?[1..]).get_u32() as usize;
+    let mut frame = wire.take(length.max(4).saturating_add(1)).await?;
+    Message::parse(&mut frame).map_err(invalid)?.ok_or_else(|| invalid("truncated"))
+}
+
+fn invalid(error: impl std::fmt::Display) -> WireError {
+    WireError::malformed(format!("invalid PostgreSQL message: {error}"))
+}
+
+/// Reads messages until the server is ready for the next query.
+async fn read_results(wire: &mut Wire<impl Transport>) -> Result<QueryResult, QueryError> {
+    let (mut result, mut failure) = (QueryResult::default(), None);
+    // The type of the first column and the rows of the current statement, if it returns rows.
+    let mut current: Option<(u32, Vec<Json>)> = None;
+    loop {
+        match receive(wire).await? {
+            Message::RowDescription(body) => {
+                let first = body.fields().next().map_err(invalid)?;
+                current = Some((first.map_or(0, |field| field.type_oid()), Vec::new()));
+            }
+            Message::DataRow(row) => {
+                let (type_oid, rows) = current.get_or_insert_default();
+                rows.push(first_column(&row, *type_oid)?);
+            }
+            Message::CommandComplete(body) => {
+                let tag = body.tag().map_err(invalid)?;
+                result.row_counts.extend(changed_rows(tag));
+                result.rolled_back = tag == "ROLLBACK";
+                result.result_sets.extend(current.take().filter(|(oid, _)| *oid != VOID).map(|(_, rows)| rows));
+            }
+            Message::ErrorResponse(body) => match server_error(&body)? {
+                (error, true) => return Err(error),
+                (error, false) => failure = Some(error),
+            },
+            Message::CopyInResponse(_) | Message::CopyOutResponse(_) => {
+                return Err(WireError::malformed("COPY to or from the client is not supported").into());
+            }
+            Message::ReadyForQuery(body) => {
+                result.in_transaction = body.status() != b'I';
+                return failure.map_or(Ok(result), Err);
+            }
+            _ => {}
+        }
+    }
+}
+
+/// Decodes the first column of a row. A row without columns is an empty value.
+fn first_column(row: &DataRowBody, type_oid: u32) -> Result<Json, WireError> {
+    let text = match row.ranges().next().map_err(invalid)? {
+        None => return Ok("".into()),
+        Some(None) => return Ok(Json::Null),
+        Some(Some(range)) => String::from_utf8_lossy(&row.buffer()[range]),
+    };
+    let decoded = match type_oid {
+        BOOL => Some(Json::Bool(text.starts_with('t'))),
+        BYTEA => text.strip_prefix("\\x").and_then(decode_hex).map(|bytes| String::from_utf8_lossy(&bytes).into()),
+        _ => None,
+    };
+    Ok(decoded.unwrap_or_else(|| text.into()))
+}
+
+fn decode_hex(hex: &str) -> Option<Vec<u8>> {
+    hex.as_bytes().chunks(2).map(|pair| u8::from_str_radix(str::from_utf8(pair).ok()?, 16).ok()).collect()
+}
+
+/// Returns the row count in a command tag such as `UPDATE 1` or `INSERT 0 1`.
+fn changed_rows(tag: &str) -> Option<u64> {
+    let mut words = tag.split(' ');
+    words.next().filter(|verb| ["INSERT", "UPDATE", "DELETE", "MERGE"].contains(verb))?;
+    words.next_back()?.parse().ok()
+}
+
+/// Returns the error, and whether it ends the connection.
+fn server_error(body: &ErrorResponseBody) -> Result<(QueryError, bool), WireError> {
+    let fields = body.fields().map(|field| Ok((field.type_(), brief(&String::from_utf8_lossy(field.value_bytes())))));
+    let fields: BTreeMap<u8, String> = fields.collect().map_err(invalid)?;
+    let [code, message] = [b'C', b'M'].map(|kind| fields.get(&kind).map_or("", String::as_str));
+    // `S` is translated. Old servers and other implementations of the protocol do not send `V`.
+    let is_fatal = fields.get(&b'V').or(fields.get(&b'S')).is_none_or(|severity| severity != "ERROR");
+    let class = if is_fatal { ErrorClass::Unknown } else { classify_error(code) };
+    Ok((QueryError::Server(format!("{message} ({code})"), class), is_fatal))
+}

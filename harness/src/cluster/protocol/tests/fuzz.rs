@@ -1,0 +1,152 @@
+//! Seeded fuzz tests. No input may cause a panic, and the result must not depend on how the bytes are split into segments.
+
+use rand::seq::IndexedRandom;
+use rand::{Rng, SeedableRng};
+use rand_chacha::ChaCha8Rng;
+use redis_protocol::resp2::decode::decode;
+use redis_protocol::resp2::types::OwnedFrame;
+use serde_json::Value as Json;
+
+use super::super::resp::read_reply;
+use super::super::sql::Dialect;
+use super::super::statements::verbs;
+use super::super::{mysql, postgres};
+use super::sql::{MORE, my, my_error, my_ok, my_rows, pg, pg_error, pg_rows, pg_tag, run};
+use super::*;
+use crate::cluster::request_config::Login;
+
+/// Runs a test once for each seed, and prints the seed of a failure.
+fn for_each_seed(test: impl Fn(&mut ChaCha8Rng)) {
+    for seed in 0..2000 {
+        let run = std::panic::AssertUnwindSafe(|| test(&mut ChaCha8Rng::seed_from_u64(seed)));
+        assert!(std::panic::catch_unwind(run).is_ok(), "seed {seed}");
+    }
+}
+
+/// Changes, inserts or removes up to three bytes, or truncates the input.
+fn mutate(rng: &mut ChaCha8Rng, mut bytes: Vec<u8>) -> Vec<u8> {
+    for _ in 0..rng.random_range(0..4).min(bytes.len()) {
+        let index = rng.random_range(0..bytes.len().max(1));
+        let byte = if rng.random() { rng.random() } else { *b"\0\x01\x7f\xfb\xfc\xfe\xff-9\r\n".choose(rng).unwrap() };
+        match rng.random_range(0..8) {
+            0 => bytes.truncate(index),
+            1 => bytes.insert(index, byte),
+            _ if bytes.is_empty() => {}
+            2 => drop(bytes.remove(index)),
+            _ => bytes[index] = byte,
+        }
+    }
+    bytes
+}
+
+/// Concatenates a few random parts.
+fn sequence(rng: &mut ChaCha8Rng, parts: &[impl AsRef<[u8]>]) -> Vec<u8> {
+    (0..rng.random_range(0..6)).flat_map(|_| parts.choose(rng).unwrap().as_ref().to_vec()).collect()
+}
+
+fn random_resp(rng: &mut ChaCha8Rng, depth: usize) -> String {
+    let length = rng.random_range(0..4);
+    match rng.random_range(0..if depth < 4 { 7 } else { 5 }) {
+        0 => format!(":{}\r\n", rng.random::<i64>()),
+        1 => format!("+{}\r\n", "a".repeat(length)),
+        2 => format!("${}\r\n{}\r\n", length * 2, "\r\n".repeat(length)),
+        3 => "$-1\r\n".into(),
+        4 => "*-1\r\n".into(),
+        _ => (0..length).fold(format!("*{length}\r\n"), |reply, _| reply + &random_resp(rng, depth + 1)),
+    }
+}
+
+fn to_json(frame: OwnedFrame) -> Json {
+    match frame {
+        OwnedFrame::SimpleString(bytes) | OwnedFrame::BulkString(bytes) => String::from_utf8(bytes).unwrap().into(),
+        OwnedFrame::Integer(number) => number.into(),
+        OwnedFrame::Array(items) => items.into_iter().map(to_json).collect(),
+        OwnedFrame::Null | OwnedFrame::Error(_) => Json::Null,
+    }
+}
+
+#[test]
+fn resp_agrees_with_the_redis_protocol_crate_and_survives_mutation() {
+    for_each_seed(|rng| {
+        let reply = random_resp(rng, 0).into_bytes();
+        let read = |bytes: &[u8], segment| finish(read_reply(&mut wire(bytes, segment))).map_err(|it| it.to_string());
+        assert_eq!(read(&reply, rng.random_range(1..9)), Ok(Ok(to_json(decode(&reply).unwrap().unwrap().0))));
+        assert!(read(&reply[..rng.random_range(0..reply.len())], 5).is_err(), "a prefix is not a reply");
+        let mutated = mutate(rng, reply);
+        assert_eq!(read(&mutated, 1), read(&mutated, usize::MAX));
+    });
+}
+
+fn fuzz_query(dialect: Dialect, parts: &[Vec<u8>], end: &[u8]) {
+    for_each_seed(|rng| {
+        let valid = [&sequence(rng, parts), end].concat();
+        let read =
+            |bytes: &[u8], segment| run(dialect, "CALL p(); UPDATE t", bytes, segment).map_err(|it| it.to_string());
+        assert!(read(&valid[..rng.random_range(0..valid.len())], 5).is_err(), "a prefix is not a result");
+        let mutated = mutate(rng, valid);
+        assert_eq!(read(&mutated, 1), read(&mutated, usize::MAX));
+    });
+}
+
+#[test]
+fn postgres_results_survive_mutation() {
+    let parts = [pg_rows(17, &["\\x31", ""]), pg_rows(16, &["t"]), pg_tag("INSERT 0 1"), pg_error("ERROR", "40001")];
+    fuzz_query(Dialect::Postgres, &parts, &pg(b'Z', b"I"));
+}
+
+#[test]
+fn mysql_results_survive_mutation() {
+    let rows = my_rows(16, &[b"\x0217", b"\xfb", b"\xfd\x01\0\0a"], MORE);
+    fuzz_query(Dialect::Mysql, &[rows.clone(), rows, my_ok(1, MORE), my_error(1213, "40001")], &my_ok(0, 2));
+}
+
+#[test]
+fn logins_survive_mutation() {
+    let login = Login { password: Some("secret".into()), ..Login::default() };
+    let scram = [&b"\0\0\0\x0aSCRAM-SHA-256\0\0"[..], b"\0\0\0\x0br=a,s=YQ==,i=2", b"\0\0\0\x0cv=", b"\0\0\0\0"];
+    let greeting = [&b"\x0a8.0\0"[..], &[7; 43], b"\0mysql_native_password\0"].concat();
+    let switch = [&b"\xfemysql_native_password\0"[..], &[7; 20], b"\0"].concat();
+    for (dialect, valid) in [
+        (Dialect::Postgres, [scram.map(|body| pg(b'R', body)).concat(), pg(b'Z', b"I")].concat()),
+        (Dialect::Mysql, [my(&greeting), my(&switch), my_ok(0, 0), my_ok(0, 2)].concat()),
+    ] {
+        let attempt = |bytes: &[u8], segment| {
+            let wire = &mut wire(bytes, segment);
+            let result = match dialect {
+                Dialect::Postgres => finish(postgres::log_in(wire, &login)),
+                Dialect::Mysql => finish(mysql::log_in(wire, &login)),
+            };
+            result.map_err(|error| error.to_string())
+        };
+        assert_eq!(attempt(&valid, 3), Ok(()));
+        for_each_seed(|rng| {
+            let mutated = mutate(rng, valid.clone());
+            assert_eq!(attempt(&mutated, 1), attempt(&mutated, usize::MAX));
+        });
+    }
+}
+
+#[test]
+fn compressed_bodies_survive_mutation() {
+    let bodies = super::http::encoded_bodies();
+    for_each_seed(|rng| {
+        let (coding, body) = bodies.choose(rng).unwrap();
+        let decoded = super::http::decode(coding, mutate(rng, body.clone()));
+        assert!(decoded.is_err() || decoded.is_ok_and(|body| body.len() <= super::super::wire::MAX_RESPONSE_BYTES));
+    });
+}
+
+#[test]
+fn arbitrary_text_has_an_outcome() {
+    let parts =
+        ["[", "]", "{", "}", "\"", "'", "\"v\":", "17", ",", ";", "é", "\n", "error", "$$", "/*", "--", "<b>", "="];
+    let selectors = ["", "value = '/v/*'", "value = '<b>{value}'", "value = '{value},'", "base64 = true"];
+    for_each_seed(|rng| {
+        let text = String::from_utf8([sequence(rng, &parts), sequence(rng, &parts)].concat()).unwrap();
+        assert!(verbs(&text).len() <= 1 + text.matches(';').count());
+        let config = format!("redis = 'X'\n{}", selectors.choose(rng).unwrap());
+        for intent in [Intent::Write, Intent::Cas, Intent::Read, Intent::ReadList] {
+            assert_ne!(summarize(&config, intent, |it| it.value(text.clone().into())), "next node");
+        }
+    });
+}

@@ -1,0 +1,192 @@
+//! HTTP requests, statuses, bodies and content codings.
+
+use std::io::Read;
+
+use axum::http::{HeaderMap, Response};
+use bytes::Bytes;
+use flate2::Compression;
+use flate2::read::{DeflateEncoder, GzEncoder, ZlibEncoder};
+
+use super::super::compression::decode_body;
+use super::super::http::{build_request, interpret};
+use super::super::wire::{MAX_RESPONSE_BYTES, WireError};
+use super::*;
+use crate::cluster::ask::About;
+
+fn response(status: u16, body: &str) -> Response<Bytes> {
+    Response::builder().status(status).header("location", "http://n2/").body(body.to_owned().into()).unwrap()
+}
+
+#[track_caller]
+fn check(intent: Intent, cases: &[(&str, u16, &str, &str)]) {
+    for (keys, status, body, expected) in cases {
+        let actual = summarize(&format!("post = '/'\n{keys}"), intent, |it| interpret(it, &response(*status, body)));
+        assert_eq!(actual, *expected, "{keys}: {status} {body}");
+    }
+}
+
+#[test]
+fn a_status_is_definite_only_if_the_specification_says_so() {
+    for (statuses, expected) in [
+        (&[200, 201, 204][..], "ok"),
+        (&[400, 404, 409, 412, 501], "fail"),
+        (&[202, 207, 302, 303, 304, 408, 429, 499, 500, 503, 504], "info"),
+        (&[307, 308], "n2"),
+        (&[421], "next node"),
+    ] {
+        for status in statuses {
+            check(Intent::Write, &[("", *status, "", expected)]);
+        }
+    }
+}
+
+#[test]
+fn a_config_can_declare_any_status_or_body() {
+    check(
+        Intent::Write,
+        &[
+            ("ok = [202]", 202, "queued", "ok"),
+            ("ok = [302]", 302, "", "ok"),
+            ("ok = [200]", 200, "0", "ok"),
+            ("ok = ['exists']", 409, "it exists", "ok"),
+            ("refused = [204]", 204, "", "fail"),
+            ("refused = [302]", 302, "", "n2"),
+            ("refused = [429, 503]", 429, "", "next node"),
+            ("refused = ['NOT_STORED']\nok = ['STORED']", 200, "NOT_STORED", "fail"),
+            ("unknown = [400]", 400, "", "info"),
+            ("unknown = ['maybe']\nrefused = [400]", 400, "maybe", "info"),
+            ("unavailable = ['leader']", 200, "ask the leader", "next node"),
+            ("redirect = 'leader is {value}'", 500, "leader is n3:7", "info"),
+            ("redirect = 'leader is {value}'", 400, "leader is n3:7", "n3"),
+            ("redirect = '/leader'\nunavailable = ['leader']", 200, r#"{"leader":"n3"}"#, "n3"),
+        ],
+    );
+}
+
+#[test]
+fn an_error_in_a_successful_response_is_not_an_acknowledgment() {
+    for body in [r#"{"error":"no leader"}"#, r#"{"ok":false}"#, r#"{"status":"queued"}"#, "ERROR: busy", "false"] {
+        check(Intent::Write, &[("", 200, body, "info")]);
+    }
+    for body in ["null", "{}", "[]", "17", "Saved", r#"{"error":null,"created":false}"#, r#"{"errors":[]}"#] {
+        check(Intent::Write, &[("", 200, body, "ok")]);
+    }
+    check(Intent::Write, &[("value = '/ok'", 200, r#"{"ok":false}"#, "fail"), ("value = '/ok'", 200, "{}", "info")]);
+}
+
+#[test]
+fn a_compare_and_set_is_definite_only_with_a_clear_result() {
+    check(
+        Intent::Cas,
+        &[
+            ("", 200, "", "ok"),
+            ("", 200, "true", "ok"),
+            ("", 200, "false\n", "fail"),
+            ("", 200, "0", "fail"),
+            ("", 200, "unchanged", "info"),
+            ("", 200, r#"{"version":3}"#, "ok"),
+            ("", 200, r#"{"swapped":0}"#, "info"),
+            ("", 200, r#"{"data":{"swapped":false}}"#, "info"),
+            ("", 200, r#"{"code":1001,"msg":"value changed"}"#, "info"),
+            ("ok = [200]", 200, r#"{"etag":"a"}"#, "ok"),
+            ("value = '/swapped'", 200, r#"{"swapped":1}"#, "ok"),
+            ("value = '/swapped'", 200, r#"{"swapped":0}"#, "fail"),
+            ("value = '/swapped'", 200, r#"{"swapped":"false"}"#, "fail"),
+            ("value = '/swapped'", 200, "{}", "fail"),
+            ("value = '/swapped'", 200, r#"{"error":"timeout"}"#, "info"),
+            ("value = '/swapped'", 204, "", "info"),
+        ],
+    );
+}
+
+#[test]
+fn a_read_distinguishes_a_missing_key_from_an_error() {
+    check(
+        Intent::Read,
+        &[
+            ("", 200, "17\n", "17"),
+            ("", 404, "", "nil"),
+            ("", 410, "", "nil"),
+            ("", 204, "", "nil"),
+            ("", 200, "Key not found", "nil"),
+            ("", 200, "error: leader not found", "info"),
+            ("", 202, "", "info"),
+            ("", 206, "1", "info"),
+            ("", 429, "", "next node"),
+            ("", 200, r#"{"v":17}"#, "info"),
+            ("value = '/v'", 200, r#"{"error":"no such key"}"#, "nil"),
+            ("value = '/v'", 200, r#"{"error":"no quorum"}"#, "info"),
+            ("value = '/v'", 200, r#"{"found":false}"#, "nil"),
+            ("value = '/v'", 200, r#"{"code":7,"msg":"busy"}"#, "info"),
+            ("value = '/v'", 200, r#"{"code":0,"msg":"ok","v":null}"#, "nil"),
+            ("none = 204", 404, "", "fail"),
+            ("none = [400, 500]", 500, "", "nil"),
+            ("none = ['unset']", 500, "unset", "nil"),
+            ("header = 'x-value'", 200, "17", "nil"),
+        ],
+    );
+}
+
+#[test]
+fn a_format_4_plan_keeps_its_outcomes() {
+    for (status, expected) in [(202, "ok"), (429, "next node")] {
+        let old = |it: &Interpreter<'_>| {
+            interpret(&Interpreter { version: ClientVersion::Format4, ..*it }, &response(status, "0"))
+        };
+        assert_eq!(summarize("put = '/'", Intent::Write, old), expected);
+    }
+}
+
+#[test]
+fn a_request_has_one_host_and_announces_an_empty_body() {
+    for (method, headers, host, lengths) in
+        [("GET", "{}", "n1", 0), ("POST", "{}", "n1", 1), ("PUT", "{ Host = 'a', Content-Length = '0' }", "a", 1)]
+    {
+        let request = &toml::from_str(&format!("get = '/'\nheaders = {headers}")).unwrap();
+        let interpreter = Interpreter { request, intent: Intent::Write, key: "", version: ClientVersion::Current };
+        let built = build_request(&interpreter, "n1", (method, "/"), About::default()).unwrap();
+        assert_eq!(Vec::from_iter(built.headers().get_all("host")), [host]);
+        assert_eq!(built.headers().get_all("content-length").iter().count(), lengths);
+    }
+}
+
+fn read_all(mut reader: impl Read) -> Vec<u8> {
+    let mut bytes = Vec::new();
+    reader.read_to_end(&mut bytes).unwrap();
+    bytes
+}
+
+fn gzip(bytes: &[u8]) -> Vec<u8> {
+    read_all(GzEncoder::new(bytes, Compression::fast()))
+}
+
+pub(super) fn decode(coding: &str, body: Vec<u8>) -> Result<Bytes, WireError> {
+    decode_body(&HeaderMap::from_iter([("content-encoding".parse().unwrap(), coding.parse().unwrap())]), body.into())
+}
+
+/// Returns the text `17` in every supported coding.
+pub(super) fn encoded_bodies() -> Vec<(&'static str, Vec<u8>)> {
+    vec![
+        ("GZIP", gzip(b"17")),
+        ("gzip", [gzip(b"1"), gzip(b"7")].concat()),
+        ("gzip, identity, gzip", gzip(&gzip(b"17"))),
+        ("deflate", read_all(ZlibEncoder::new(&b"17"[..], Compression::fast()))),
+        ("deflate", read_all(DeflateEncoder::new(&b"17"[..], Compression::fast()))),
+        ("br", b"\x8b\x00\x8017\x03".to_vec()),
+        ("zstd", b"\x28\xb5\x2f\xfd\x20\x02\x11\x00\x0017".to_vec()),
+    ]
+}
+
+#[test]
+fn compressed_bodies_are_decoded() {
+    for (coding, body) in encoded_bodies() {
+        assert_eq!(decode(coding, body).unwrap(), "17", "{coding}");
+    }
+    assert!(decode("compress", vec![1]).unwrap_err().to_string().contains("`compress` is not supported"));
+}
+
+#[test]
+fn a_decompression_bomb_is_refused() {
+    let bomb = gzip(&vec![0; MAX_RESPONSE_BYTES / 16]).repeat(1000);
+    assert!(matches!(decode("gzip", bomb), Err(WireError::TooLarge)));
+}

@@ -1,0 +1,55 @@
+//! Redis replies and their limits.
+
+use super::super::redis::interpret;
+use super::super::resp::read_reply;
+use super::super::wire::{MAX_DEPTH, MAX_RESPONSE_BYTES, WireError};
+use super::*;
+
+#[test]
+fn a_reply_decides_the_outcome() {
+    for (intent, command, keys, reply, expected) in [
+        (Intent::Write, "SET", "", "+OK", "ok"),
+        (Intent::Write, "HSET", "", ":0", "ok"),
+        (Intent::Write, "SETNX", "", ":0", "info"),
+        (Intent::Write, "ZADD XX", "", ":0", "info"),
+        (Intent::Write, "GETSET", "", "$-1", "info"),
+        (Intent::Write, "GETSET", "ok = ['null']", "$-1", "ok"),
+        (Intent::Write, "EVAL", "refused = ['full']", "-ERR full", "fail"),
+        (Intent::Write, "SET", "unknown = ['OOM']", "-OOM", "info"),
+        (Intent::Write, "EXEC", "", "*2\r\n-WRONGTYPE\r\n:1", "info"),
+        (Intent::Cas, "EVAL", "", ":1", "ok"),
+        (Intent::Cas, "EVAL", "", "$1\r\n0", "fail"),
+        (Intent::Cas, "EVAL", "", "$-1", "fail"),
+        (Intent::Cas, "EVAL", "", ":-1", "info"),
+        (Intent::Cas, "EVAL", "", "*2\r\n:0\r\n:7", "info"),
+        (Intent::Cas, "EVAL", "value = '/0'", "*2\r\n:0\r\n:7", "fail"),
+        (Intent::Read, "GET", "", "$0\r\n", "nil"),
+        (Intent::Read, "MGET", "", "*1\r\n$2\r\n17", "17"),
+        (Intent::Read, "GET", "value = '/v'", "$8\r\n{\"v\":17}", "17"),
+        (Intent::Read, "GET", "none = ['no such']", "-ERR no such key", "nil"),
+        (Intent::ReadList, "XRANGE", "value = '/*/1/1'", "*1\r\n*2\r\n+1-0\r\n*2\r\n+v\r\n+17", "[17]"),
+    ] {
+        let parsed = finish(read_reply(&mut wire(format!("{reply}\r\n").as_bytes(), 3))).unwrap();
+        let words: Vec<String> = command.split(' ').map(str::to_owned).collect();
+        let actual = summarize(&format!("redis = 'X'\n{keys}"), intent, |it| interpret(it, &words, parsed));
+        assert_eq!(actual, expected, "{command} {keys}: {reply:?}");
+    }
+}
+
+#[test]
+fn an_oversized_reply_is_refused_before_it_arrives() {
+    let read = |reply: String| finish(read_reply(&mut wire(reply.as_bytes(), 1 << 16)));
+    assert!(read("*1\r\n".repeat(MAX_DEPTH) + ":1\r\n").is_ok());
+    assert!(matches!(read("*1\r\n".repeat(MAX_DEPTH + 1)), Err(WireError::TooDeep)));
+    assert!(matches!(read(format!("${MAX_RESPONSE_BYTES}\r\n")), Err(WireError::TooLarge)));
+    assert!(matches!(read(format!("${}\r\n", i64::MAX)), Err(WireError::TooLarge)));
+    assert!(matches!(read("*4000000000\r\n".into()), Err(WireError::TooManyElements)));
+}
+
+#[test]
+fn the_size_limit_covers_the_whole_reply() {
+    let part = format!("${}\r\n{}\r\n", 1 << 20, "x".repeat(1 << 20));
+    for reply in [format!("*99\r\n{}", part.repeat(16)), "+".repeat(MAX_RESPONSE_BYTES + 1)] {
+        assert!(matches!(finish(read_reply(&mut wire(reply.as_bytes(), 1 << 16))), Err(WireError::TooLarge)));
+    }
+}

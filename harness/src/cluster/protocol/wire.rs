@@ -1,0 +1,103 @@
+//! A buffered connection, and the limits on responses that apply to every protocol.
+
+use std::io;
+
+use bytes::{Bytes, BytesMut};
+use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
+
+/// The maximum size of one response, both as it is received and after decompression.
+pub(crate) const MAX_RESPONSE_BYTES: usize = 16 << 20;
+
+/// The maximum nesting depth of Redis arrays and JSON values. It equals the limit of `serde_json`.
+pub(crate) const MAX_DEPTH: usize = 128;
+
+/// The maximum number of elements in a set or list that is read.
+pub(crate) const MAX_ELEMENTS: usize = 1_000_000;
+
+const READ_BYTES: usize = 8 << 10;
+
+/// The reason why a response could not be read. The connection is unusable afterward.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum WireError {
+    #[error("the connection was closed")]
+    Closed,
+    #[error("the connection broke: {0}")]
+    Io(#[from] io::Error),
+    #[error("it exceeds the limit of {} MiB", MAX_RESPONSE_BYTES >> 20)]
+    TooLarge,
+    #[error("it exceeds the limit of {MAX_DEPTH} levels of nesting")]
+    TooDeep,
+    #[error("it exceeds the limit of {MAX_ELEMENTS} elements")]
+    TooManyElements,
+    #[error("{0}")]
+    Malformed(String),
+}
+
+impl WireError {
+    pub(super) fn malformed(reason: impl std::fmt::Display) -> WireError {
+        WireError::Malformed(reason.to_string())
+    }
+}
+
+/// A byte stream in both directions.
+pub(super) trait Transport: AsyncRead + AsyncWrite + Unpin {}
+
+impl<S: AsyncRead + AsyncWrite + Unpin> Transport for S {}
+
+/// A connection that reads at most [`MAX_RESPONSE_BYTES`] for each request.
+pub(super) struct Wire<S> {
+    stream: S,
+    received: BytesMut,
+    /// The number of bytes that the current response may still have.
+    budget_bytes: usize,
+}
+
+impl<S: Transport> Wire<S> {
+    pub(super) fn new(stream: S) -> Wire<S> {
+        Wire { stream, received: BytesMut::new(), budget_bytes: MAX_RESPONSE_BYTES }
+    }
+
+    /// Sends a request, and resets the size limit for its response.
+    pub(super) async fn send(&mut self, request: &[u8]) -> Result<(), WireError> {
+        self.budget_bytes = MAX_RESPONSE_BYTES;
+        Ok(self.stream.write_all(request).await?)
+    }
+
+    /// Returns whether bytes were received that have not been consumed.
+    pub(super) fn has_unread_bytes(&self) -> bool {
+        !self.received.is_empty()
+    }
+
+    /// Returns the next `length` bytes without consuming them. A length over the limit fails without waiting for the bytes.
+    pub(super) async fn peek(&mut self, length: usize) -> Result<&[u8], WireError> {
+        if length > self.budget_bytes {
+            return Err(WireError::TooLarge);
+        }
+        while self.received.len() < length {
+            self.received.reserve(READ_BYTES);
+            if self.stream.read_buf(&mut self.received).await? == 0 {
+                return Err(WireError::Closed);
+            }
+        }
+        Ok(&self.received[..length])
+    }
+
+    /// Consumes the next `length` bytes.
+    pub(super) async fn take(&mut self, length: usize) -> Result<BytesMut, WireError> {
+        self.peek(length).await?;
+        self.budget_bytes -= length;
+        Ok(self.received.split_to(length))
+    }
+
+    /// Consumes a line, including its line feed. Each byte is searched only once.
+    pub(super) async fn take_line(&mut self) -> Result<Bytes, WireError> {
+        let mut searched = 0;
+        loop {
+            if let Some(offset) = self.received[searched..].iter().position(|byte| *byte == b'\n') {
+                return Ok(self.take(searched + offset + 1).await?.freeze());
+            }
+            searched = self.received.len();
+            self.peek(searched + 1).await?;
+        }
+    }
+}

@@ -1,0 +1,140 @@
+//! Correct servers are not blamed for the style of their responses, and oversized responses are refused.
+
+use serde_json::Value as Json;
+
+use super::{Project, needs};
+
+const REGISTERS: &str = "[registers]
+read = { get = '/kv/{key}', headers.Host = 'store.test' }
+write.post = '/kv/{key}/{value}'
+cas = { post = '/kv/{key}/{old}/{value}', refused = [204] }";
+
+fn http_store(style: &str, tables: &str) -> Project {
+    let file = format!("nodes = 1\nstart = '1s'\ncommand = '/usr/bin/python3 -I -S styles.py {style}'\n{tables}");
+    Project::new(&file).with("styles.py", include_str!("styles.py"))
+}
+
+#[test]
+fn http_registers_with_uncertain_writes_and_compressed_bodies_are_valid() {
+    let run = http_store("plain", REGISTERS).run(0);
+    assert_eq!(run.count("fail", "read") + run.count("fail", "write"), 0);
+    assert!([("info", "write"), ("ok", "cas"), ("fail", "cas")].iter().all(|(kind, f)| run.count(kind, f) > 0));
+}
+
+#[test]
+fn http_sets_are_read_as_objects_or_by_membership() {
+    for (style, read) in [
+        ("plain", "{ get = '/set', value = '/items/*/id' }"),
+        ("empty-if-present", "{ get = '/set/{value}' }"),
+        ("empty-if-absent", "{ get = '/set/{value}' }"),
+    ] {
+        let run = http_store(style, &format!("[set]\nadd.post = '/set/{{value}}'\nread = {read}")).run(0);
+        let elements = run.events("ok", "read").last().unwrap()["value"].as_array().unwrap().len();
+        assert!(elements == run.count("invoke", "add") && run.count("info", "add") > 0, "{style}");
+    }
+}
+
+#[test]
+fn oversized_http_responses_are_refused() {
+    for (style, first_error) in [("huge-chunks", "exceeds the limit of 16 MiB"), ("huge-header", "head is too large")] {
+        let run = http_store(style, &format!("deadline = '9s'\n{REGISTERS}")).run(2);
+        let errors: Vec<&str> = run.events("fail", "read").filter_map(|read| read["error"].as_str()).collect();
+        assert!(errors.iter().any(|error| error.contains(first_error)), "{errors:?}");
+        assert!(errors.iter().all(|error| error.contains(first_error) || error.contains("16 MiB")), "{errors:?}");
+        run.says("exceeds the limit of 16 MiB");
+    }
+}
+
+#[test]
+fn a_server_that_crashes_when_its_oversized_response_is_refused_is_not_blamed() {
+    let server = "import socket\nlistener = socket.create_server(('', 80))
+while not (connection := listener.accept()[0]).recv(99): pass
+while True: connection.sendall(b'*1\\r\\n' * 9999)";
+    let project = http_store("", "[registers]\nread.redis = 'GET {key}'\nwrite.redis = 'SET {key} {value}'");
+    project.with("styles.py", server).run(2).says("exceeds the limit of 128 levels");
+}
+
+#[test]
+fn redis_requests_use_the_password_and_the_database() {
+    needs("/usr/bin/redis-server", "redis-server");
+    let file = r#"nodes = 1
+        port = 6379
+        command = "redis-server --requirepass secret"
+        password = "secret"
+        database = "1"
+        ready = { redis = "CLIENT INFO", value = " db=1 {value}" }
+        [set]
+        add.redis = "ZADD s 0 {value}"
+        read.redis = "ZRANK s {value}""#;
+    Project::new(file).run(0).says("100.0 % answered");
+}
+
+const POSTGRES: &str = r#"
+nodes = 1
+port = 5432
+prepare = ["/bin/sh", "-ec", """
+initdb -D data -U app --pwfile=password --no-locale --no-sync --wal-segsize=1
+echo 'CREATE DATABASE shop' | postgres --single -D data postgres"""]
+command = "postgres -D data -c config_file=postgresql.conf"
+files.password = "secret"
+files."hba.conf" = "host shop app all scram-sha-256"
+files."postgresql.conf" = "listen_addresses = '*'\nunix_socket_directories = ''\nhba_file = 'hba.conf'"
+user = "app"
+password = "secret"
+database = "shop"
+ready.sql = "CREATE TABLE IF NOT EXISTS t (k text PRIMARY KEY, v jsonb)"
+[registers]
+read = { sql = "BEGIN; SELECT v FROM t WHERE k = '{key}'; COMMIT", value = "/0" }
+write.sql = "INSERT INTO t VALUES ('{key}', '[{value}]') ON CONFLICT (k) DO UPDATE SET v = excluded.v"
+cas.sql = "BEGIN; UPDATE t SET v = '[{value}]' WHERE k = '{key}' AND v = '[{old}]' AND {old} % 2 = 0; COMMIT"
+"#;
+
+#[test]
+fn postgres_accepts_a_scram_login_and_explicit_transactions() {
+    needs("/usr/lib/postgresql", "postgresql");
+    let run = Project::new(POSTGRES).run(0);
+    assert!(run.count("ok", "cas") > 0 && run.count("fail", "cas") > 0 && run.count("info", "cas") == 0);
+}
+
+const MARIADB: &str = r#"
+nodes = 1
+port = 3306
+start = "15s"
+prepare = ["/bin/sh", "-c", "mkdir data; mariadb-install-db --no-defaults --datadir=$PWD/data --innodb-log-file-size=8M"]
+command = ["/bin/sh", "-c", """exec /usr/sbin/mariadbd --no-defaults --datadir=$PWD/data --socket=s --init-file=$PWD/init.sql \
+    --skip-name-resolve --innodb-buffer-pool-size=32M --innodb-log-file-size=8M --innodb-use-native-aio=0 --autocommit=0"""]
+files."init.sql" = """
+GRANT ALL ON test.* TO app IDENTIFIED BY 'secret';
+CREATE TABLE test.t (k VARCHAR(20) PRIMARY KEY, v INT);
+CREATE DEFINER = app PROCEDURE test.get(x VARCHAR(20)) SELECT v FROM test.t WHERE k = x;
+"""
+user = "app"
+password = "secret"
+database = "test"
+[registers]
+read.mysql = "CALL get('{key}')"
+write.mysql = "INSERT INTO t VALUES ('{key}', {value}) ON DUPLICATE KEY UPDATE v = {value}"
+cas.mysql = "BEGIN; UPDATE t SET v = IF(v = {old} AND v % 2 = 0, {value}, v) WHERE k = '{key}'; COMMIT"
+"#;
+
+#[test]
+fn mariadb_accepts_a_password_procedures_and_several_statements() {
+    needs("/usr/sbin/mariadbd", "mariadb-server");
+    let run = Project::new(MARIADB).run(0);
+    assert!(run.count("ok", "cas") > 0 && run.count("fail", "cas") > 0 && run.count("info", "cas") == 0);
+}
+
+#[test]
+fn the_plan_format_and_not_the_date_decides_whether_redirects_are_followed() {
+    let project = Project::store("plain", "timeouts = []", "");
+    project.run(0);
+    let mut capsule: Json = serde_json::from_str(&project.read("runs/latest/capsule.json")).unwrap();
+    capsule["plan"]["cluster"].as_object_mut().unwrap().remove("date").unwrap();
+    for (format, verdict) in [(5, "valid"), (4, "liveness")] {
+        capsule["plan"]["format"] = format.into();
+        std::fs::write(project.0.path().join("undated.json"), capsule.to_string()).unwrap();
+        let output = project.netsplit("replay undated.json --run-programs").output().unwrap();
+        let printed = String::from_utf8_lossy(&output.stdout);
+        assert!(printed.contains(&format!("verdict  {verdict} ")), "{printed}");
+    }
+}
