@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use netsplit_processes::{PROJECT_DIRECTORY, Program};
 
-use super::ProgramCluster;
+use super::{PROGRAMS_FORMAT, ProgramCluster};
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Mounts {
@@ -14,10 +14,12 @@ pub(crate) struct Mounts {
 }
 
 impl ProgramCluster {
-    pub(crate) fn mounts(&self) -> Mounts {
+    pub(crate) fn mounts(&self, plan_format: u32) -> Mounts {
         let project = match (&self.file, &self.maelstrom) {
             // Real-time runs have no private file system.
             _ if self.real_time => None,
+            // Older capsules were recorded with the host's path, and may only replay with that path.
+            _ if plan_format < PROGRAMS_FORMAT => None,
             (Some(_), _) => Some(self.here()),
             // `netsplit maelstrom test` has no config file, only the absolute path of a program.
             (None, Some(_)) => Path::new(self.command[0].as_str()).parent().map(Path::to_owned),

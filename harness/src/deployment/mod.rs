@@ -252,6 +252,7 @@ pub(crate) struct Size<'p> {
     pub(crate) clients: usize,
     pub(crate) seed: u64,
     pub(crate) tick_ms: u64,
+    pub(crate) plan_format: u32,
     /// How the real Redis syncs that its nodes stand on, if they do.
     pub(crate) redis: Option<Fsync>,
 }

@@ -100,6 +100,7 @@ impl Programs {
             clients: case.scripts.len(),
             seed: case.seed,
             tick_ms: case.tick_ms,
+            plan_format: case.format,
             redis: case.system.redis.filter(|_| case.redis == RedisKind::Server),
         };
         let Some(installed) = case.deployment().programs(&size)? else { return Ok(None) };

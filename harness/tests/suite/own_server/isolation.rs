@@ -34,6 +34,18 @@ fn a_capsule_cannot_gain_a_shared_directory_without_consent() {
 }
 
 #[test]
+fn a_plan_of_format_4_keeps_the_path_of_the_host() {
+    let prepare = format!("prepare = ['/bin/sh', '-c', 'echo {{here}}; test {{here}} = {PROJECT_DIRECTORY}']");
+    let project = Project::store("plain", &prepare, "");
+    project.run(0);
+    let mut capsule: serde_json::Value = serde_json::from_str(&project.read("runs/latest/capsule.json")).unwrap();
+    capsule["plan"]["format"] = 4.into();
+    let project = project.with("old.json", &capsule.to_string());
+    let said = ended_with(70, &mut project.netsplit("replay old.json")).said();
+    assert!(said.contains(project.0.path().to_str().unwrap()) && !said.contains(PROJECT_DIRECTORY), "{said}");
+}
+
+#[test]
 fn a_run_replays_from_a_checkout_at_another_path() {
     let project = Project::store("plain", "prepare = 'realpath {here}/store.py'", "");
     project.run(0);
