@@ -29,6 +29,7 @@ pub(super) fn find(selector: &str, key: &str, response: Json, is_list: bool) -> 
     let filled = selector.replace("{key}", key);
     let Some((before, after)) = filled.split_once(VALUE) else {
         let json = parse(response)?;
+        let json = json.as_str().filter(|_| is_list).and_then(parse_lines).unwrap_or(json);
         if let Some(text) = json.as_str().filter(|_| !is_nothing(&json)) {
             return Err(unreadable(format!("expected JSON with a value at {selector}: {}", brief(text))));
         }
@@ -53,6 +54,12 @@ pub(super) fn find(selector: &str, key: &str, response: Json, is_list: bool) -> 
     }
 }
 
+/// Parses newline-delimited JSON objects as a list.
+fn parse_lines(text: &str) -> Option<Json> {
+    let lines = text.lines().filter(|line| !line.trim().is_empty()).take(MAX_ELEMENTS + 1);
+    lines.map(|line| serde_json::from_str(line).ok().filter(Json::is_object)).collect()
+}
+
 /// Returns the texts between `before` and `after` in a line. An empty `after` matches the end of the line.
 fn matches<'t>(line: &'t str, before: &'t str, after: &'t str) -> impl Iterator<Item = &'t str> {
     let mut rest = Some(line);
@@ -73,6 +80,10 @@ fn follow(json: Json, tokens: &[String]) -> Result<Json, CallError> {
     match parse(json)? {
         Json::Object(mut members) => match members.remove(token) {
             Some(member) => follow(member, rest),
+            // A list of one object has no brackets in newline-delimited JSON.
+            None if token == "*" && rest.first().is_some_and(|name| members.contains_key(name)) => {
+                follow(members.into(), rest)
+            }
             None if token == "*" => members.into_iter().map(|(_, member)| follow(member, rest)).collect(),
             None => Ok(Json::Null),
         },
@@ -146,6 +157,14 @@ mod tests {
     }
 
     #[test]
+    fn a_single_line_of_json_is_a_list_of_one_element() {
+        for keys in ["value = '/*/id'", "value = '/id'"] {
+            let selected = select(keys, json!("{\"id\":1,\"at\":9}\n"), true).unwrap();
+            assert_eq!(elements(Some(selected)), Ok(vec![json!(1)]), "{keys}");
+        }
+    }
+
+    #[test]
     fn pointers_and_patterns_find_every_element() {
         let objects = r#"[{"id":1,"at":9},{"id":2,"at":9}]"#;
         for (keys, response) in [
@@ -153,6 +172,8 @@ mod tests {
             ("value = '/id'", json!(objects)),
             ("value = '/*/id'", json!([objects])),
             ("value = '/id'", json!([objects])),
+            ("value = '/*/id'", json!("{\"id\":1,\"at\":9}\r\n{\"id\":2,\"at\":9}\n")),
+            ("value = '/id'", json!("{\"id\":1,\"at\":9}\n\n{\"id\":2,\"at\":9}")),
             ("value = '/*/id'", json!([r#"{"id":1,"at":9}"#, r#"{"id":2,"at":9}"#])),
             ("value = '/items/*/id'", json!(r#"{"items":{"a":{"id":1},"b":{"id":2}}}"#)),
             ("value = '/kvs/*/value'\nbase64 = true", json!(r#"{"kvs":[{"value":"MQ=="},{"value":"Mg=="}]}"#)),

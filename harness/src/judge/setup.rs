@@ -40,7 +40,9 @@ const COMPLAINTS: &[&str] = &[
 pub(super) fn mistake(case: &Case, recording: &Recording, is_contradicted: bool) -> Option<String> {
     let operations = recording.history.operations().ok()?;
     let run = Run { accesses: Accesses::of(&operations), disturbances: Disturbances::of(case, recording), recording };
-    run.never_written().or_else(|| run.never_read(case)).or_else(|| is_contradicted.then(|| run.apart())?)
+    run.never_written()
+        .or_else(|| run.never_read(case))
+        .or_else(|| if is_contradicted { run.apart() } else { run.unreadable_final_reads(case) })
 }
 
 /// Reports a response that exceeded a limit before any fault. The client then closes the connection, which can crash the server.
@@ -109,6 +111,25 @@ impl Run<'_> {
                 shown(&last.value.to_string(), 100)
             )
         })
+    }
+
+    /// Reports nodes that only seem stuck because their responses cannot be interpreted, as was already the case before any fault.
+    fn unreadable_final_reads(&self, case: &Case) -> Option<String> {
+        let unreadable = |read: &Access<'_>| {
+            let completion = read.operation.completion?;
+            let error = completion.error.clone().filter(|error| case.deployment().is_unreadable(error))?;
+            Some((completion.time, error))
+        };
+        let (reads, stuck) = (&self.accesses.reads, &self.recording.stuck);
+        let ends_unreadable =
+            |node: &str| reads.iter().rfind(|read| read.node() == node).and_then(unreadable).is_some();
+        let (time, error) = reads.iter().find_map(unreadable)?;
+        let is_config_error = !stuck.is_empty()
+            && stuck.iter().all(|stuck| ends_unreadable(&stuck.node))
+            && self.disturbances.none_until(time);
+        let error = error.trim_start_matches("lost: ");
+        is_config_error
+            .then(|| format!("the final reads could not be interpreted: {error}. Check the `value` of `read`"))
     }
 
     /// A node that shares nothing with the others. One that has spoken with them and then stays behind is a finding.

@@ -35,6 +35,12 @@ fn http_sets_are_read_as_objects_or_by_membership() {
 }
 
 #[test]
+fn a_server_whose_final_reads_cannot_be_interpreted_is_not_called_stuck() {
+    let tables = "[set]\nadd.post = '/set/{value}'\nread = { get = '/set', value = '/items/*/id' }";
+    http_store("text-when-long", tables).run(2).says("the final reads could not be interpreted");
+}
+
+#[test]
 fn oversized_http_responses_are_refused() {
     for (style, first_error) in [("huge-chunks", "exceeds the limit of 16 MiB"), ("huge-header", "head is too large")] {
         let run = http_store(style, &format!("deadline = '9s'\n{REGISTERS}")).run(2);

@@ -22,6 +22,8 @@ def respond(method: str, table: str, arguments: list[str]) -> tuple[int, object]
             absent = 404 if STYLE == "empty-if-present" else 204
             present = (204, None) if STYLE == "empty-if-present" else (200, True)
             return present if int(arguments[0]) in members else (absent, None)
+        if STYLE == "text-when-long" and len(members) > 20:
+            return 200, " and ".join(map(str, members))
         return 200, {"items": [{"id": member, "size": 0} for member in members]}
     key, *values = arguments
     if method == "GET":
