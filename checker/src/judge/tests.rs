@@ -94,8 +94,11 @@ fn every_key_of_tuples_is_an_object_of_its_own() {
     assert_eq!(verdict("independent-kafka", banks), "neither");
     let comment = |key: &str, id: i64| format!("0 invoke write [{key} {id}]\n0 ok write [{key} {id}]\n");
     let comments = comment("a", 1) + &comment("b", 2) + &comment("a", 3);
-    for (shown, expected) in [("[a [1 3]]", "valid"), ("[a [3]]", "invalid"), ("[b [2]]", "valid")] {
-        assert_eq!(verdict("comments", &format!("{comments}1 invoke read [a nil]\n1 ok read {shown}")), expected);
+    for (key, seen, expected) in
+        [("a", "1 3", "valid"), ("a", "3", "invalid"), ("b", "2", "valid"), ("a", "2", "invalid")]
+    {
+        let read = format!("1 invoke read [{key} nil]\n1 ok read [{key} [{seen}]]");
+        assert_eq!(verdict("comments", &format!("{comments}{read}")), expected, "{read}");
     }
 }
 

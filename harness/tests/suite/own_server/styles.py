@@ -1,6 +1,7 @@
 """A correct in-memory store. The first argument selects how it formats its responses."""
 
 import gzip
+import itertools
 import json
 import sys
 import threading
@@ -10,6 +11,7 @@ STYLE = sys.argv[1]
 lock = threading.Lock()
 registers: dict[str, int] = {}
 members: list[int] = []
+reads = itertools.count()
 
 
 def respond(method: str, table: str, arguments: list[str]) -> tuple[int, object]:
@@ -22,7 +24,7 @@ def respond(method: str, table: str, arguments: list[str]) -> tuple[int, object]
             absent = 404 if STYLE == "empty-if-present" else 204
             present = (204, None) if STYLE == "empty-if-present" else (200, True)
             return present if int(arguments[0]) in members else (absent, None)
-        if STYLE == "text-when-long" and len(members) > 20:
+        if STYLE == "text-after-first-read" and members and next(reads) > 0:
             return 200, " and ".join(map(str, members))
         return 200, {"items": [{"id": member, "size": 0} for member in members]}
     key, *values = arguments
