@@ -36,8 +36,7 @@ fn http_sets_are_read_as_objects_or_by_membership() {
 
 #[test]
 fn a_server_whose_final_reads_cannot_be_interpreted_is_not_called_stuck() {
-    let tables = "[set]\nadd.post = '/set/{value}'\nread = { get = '/set', value = '/items/*/id' }";
-    http_store("text-after-first-read", tables).run(2).says("the final reads could not be interpreted");
+    http_store("object-when-large", REGISTERS).run(2).says("the final reads could not be interpreted");
 }
 
 #[test]

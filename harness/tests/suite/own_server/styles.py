@@ -1,7 +1,6 @@
 """A correct in-memory store. The first argument selects how it formats its responses."""
 
 import gzip
-import itertools
 import json
 import sys
 import threading
@@ -11,7 +10,6 @@ STYLE = sys.argv[1]
 lock = threading.Lock()
 registers: dict[str, int] = {}
 members: list[int] = []
-reads = itertools.count()
 
 
 def respond(method: str, table: str, arguments: list[str]) -> tuple[int, object]:
@@ -24,10 +22,10 @@ def respond(method: str, table: str, arguments: list[str]) -> tuple[int, object]
             absent = 404 if STYLE == "empty-if-present" else 204
             present = (204, None) if STYLE == "empty-if-present" else (200, True)
             return present if int(arguments[0]) in members else (absent, None)
-        if STYLE == "text-after-first-read" and members and next(reads) > 0:
-            return 200, " and ".join(map(str, members))
         return 200, {"items": [{"id": member, "size": 0} for member in members]}
     key, *values = arguments
+    if method == "GET" and STYLE == "object-when-large" and registers.get(key, 0) > 20:
+        return 200, {"value": registers[key], "large": True}
     if method == "GET":
         return 200, float(registers.get(key, 0))
     if len(values) == 2 and registers.get(key) != int(values[0]):
