@@ -10,14 +10,14 @@
 //! |---|---|---|
 //! | logical | Identifies a file of the node. It has no symbolic links. | `/home/ann/shop/data.db` |
 //! | real | The location of that file on the host. | `CLUSTER/.system/n1/root/home/ann/shop/data.db` |
-//! | visible | The name that programs are told. | `/netsplit-mount/host/src/project/data.db` |
+//! | visible | The path that programs see. | `/netsplit-mount/host/src/project/data.db` |
 //!
 //! | Module | Purpose |
 //! |---|---|
 //! | `lookup` | Finds the layer that holds a directory entry, and merges directory listings. |
 //! | `resolve` | Walks a path as described in `path_resolution(7)`. |
 //! | `copy_up` | Makes a file private before it is modified. |
-//! | `landlock` | Asks the kernel to refuse any write to the host that the engine misses. |
+//! | `landlock` | Makes the kernel refuse any write to the host that the engine misses. |
 
 mod copy_up;
 mod landlock;
