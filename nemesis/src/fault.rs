@@ -43,7 +43,7 @@ pub enum Delay {
     Exponential(u64),
 }
 
-/// What the network does to single messages (see `netsplit_systems::net::conditions`).
+/// What the network does to single messages (see `netsplit_runtime::net::conditions`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum MessageFault {

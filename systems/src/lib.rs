@@ -8,10 +8,12 @@
 //! | [`net`] | the network: links and their faults, connections between nodes, HTTP, requests and replies |
 //! | [`membership`] | who the other nodes are, which of them answer, and what each says of itself |
 //! | [`system`] | what a system is, as data: what it offers, promises and gives up, and how it comes to fail |
-//! | [`redis`] | a Redis in this process, and the host that it or a real one runs on |
+//! | `redis` | a Redis in this process, and the host that it or a real one runs on |
 //! | [`raft`] | a log that all nodes replicate; also the shortener `raft` |
 //! | [`hash_ring`] | which node owns a key |
 //! | [`drop_in`] | `tokio`, `axum` and `reqwest` on what a node is given, for services that were written without netsplit |
+//!
+//! The modules `node`, `net`, `system`, `redis` and `drop_in` are re-exported from [`netsplit_runtime`].
 //!
 //! The systems themselves:
 //!
@@ -29,33 +31,26 @@
 //! **Architecture invariant:** a node knows nothing of tests, seeds or faults. Its randomness, clock, disk and links come in
 //! with [`node::Node`].
 
-pub mod annotations;
-pub mod drop_in;
+mod compat;
 pub mod groups;
 pub mod hash_ring;
 pub mod leader;
 pub mod mailbox;
 pub mod map_reduce;
 pub mod membership;
-pub mod net;
-pub mod node;
 pub mod ping_pong;
 pub mod planted;
 pub mod raft;
-pub mod redis;
 pub mod registry;
 pub mod shortener;
 pub mod supervisor;
 pub mod system;
-#[cfg(test)]
-mod test_cluster;
 
-// The paths of earlier versions.
 #[doc(hidden)]
-pub use net::{call, conditions as weather, http, json, message_log as wire, peers, rpc};
+pub use compat::*;
+#[cfg(test)]
+use netsplit_runtime::test_cluster;
 #[doc(hidden)]
-pub use node::{clock, dice, disk, journal, monitor, pause as gate};
-#[doc(hidden)]
-pub use redis::host as redis_host;
-#[doc(hidden)]
-pub use system::story;
+pub use netsplit_runtime::{annotations, redis};
+#[doc(no_inline)]
+pub use netsplit_runtime::{drop_in, net, node};

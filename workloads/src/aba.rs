@@ -4,7 +4,7 @@
 //! So a compare-and-set succeeds whose link was deleted and claimed again, or a claim by somebody who was too late.
 
 use netsplit_checker::models;
-use netsplit_systems::system::Offer;
+use netsplit_runtime::system::Offer;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 

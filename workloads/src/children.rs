@@ -7,10 +7,10 @@ use futures::FutureExt;
 use netsplit_checker::objects::runs_once::RunsOnce;
 use netsplit_checker::set_full::SetFull;
 use netsplit_checker::{Checker, Value};
-use netsplit_systems::net::call::CallError;
-use netsplit_systems::net::http::Client;
-use netsplit_systems::supervisor::client::{done, nodes, start, work};
-use netsplit_systems::system::{Level, Offer};
+use netsplit_runtime::clients::supervisor::{done, nodes, start, work};
+use netsplit_runtime::net::call::CallError;
+use netsplit_runtime::net::http::Client;
+use netsplit_runtime::system::{Level, Offer};
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 

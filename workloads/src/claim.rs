@@ -1,7 +1,7 @@
 //! `claim`: several clients want the same alias; the first gets it, and everybody must agree who that was.
 
 use netsplit_checker::models;
-use netsplit_systems::system::Offer;
+use netsplit_runtime::system::Offer;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 

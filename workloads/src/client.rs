@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use futures::future::LocalBoxFuture;
 use netsplit_checker::Value;
-use netsplit_systems::net::Net;
-use netsplit_systems::net::call::CallError;
-use netsplit_systems::net::http;
+use netsplit_runtime::net::Net;
+use netsplit_runtime::net::call::CallError;
+use netsplit_runtime::net::http;
 
 use crate::Op;
 

@@ -3,8 +3,8 @@
 //! What a system shows or acknowledges too early is seen only in the moment until it is true: by those who look again, elsewhere.
 //! A link is soon left alone, as the last write left it, so that the final reads see many that were never finished.
 
-use netsplit_systems::shortener::code;
-use netsplit_systems::system::Offer;
+use netsplit_runtime::clients::shortener::code;
+use netsplit_runtime::system::Offer;
 use rand::Rng;
 use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;

@@ -5,10 +5,10 @@ use std::sync::Arc;
 use futures::FutureExt;
 use netsplit_checker::leader::Leader;
 use netsplit_checker::{Checker, Value};
-use netsplit_systems::leader::client::act;
-use netsplit_systems::net::call::CallError;
-use netsplit_systems::net::http::Client;
-use netsplit_systems::system::Offer;
+use netsplit_runtime::clients::leader::act;
+use netsplit_runtime::net::call::CallError;
+use netsplit_runtime::net::http::Client;
+use netsplit_runtime::system::Offer;
 
 use crate::op::deal;
 use crate::ping::shown;

@@ -64,9 +64,9 @@ pub mod words;
 use std::time::Duration;
 
 use netsplit_checker::{Checker, Outcome, Value};
-use netsplit_systems::net::Net;
-use netsplit_systems::net::call::CallError;
-use netsplit_systems::system::Offer;
+use netsplit_runtime::net::Net;
+use netsplit_runtime::net::call::CallError;
+use netsplit_runtime::system::Offer;
 use rand_chacha::ChaCha8Rng;
 
 pub use client::{Client, Invocation, over_http};

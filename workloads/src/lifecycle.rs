@@ -4,7 +4,7 @@
 //! it is a copy of.
 
 use netsplit_checker::models;
-use netsplit_systems::system::Offer;
+use netsplit_runtime::system::Offer;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 

@@ -10,11 +10,11 @@ use futures::FutureExt;
 use netsplit_checker::fencing::Fencing;
 use netsplit_checker::models::fenced_mutex::FencedMutexSpec;
 use netsplit_checker::{Checker, Linearizable, Value};
-use netsplit_systems::net::call::CallError;
-use netsplit_systems::net::http::Client;
-use netsplit_systems::shortener::client::LinkClient;
-use netsplit_systems::shortener::{Answer, Fenced, Lock, code};
-use netsplit_systems::system::Offer;
+use netsplit_runtime::clients::shortener::LinkClient;
+use netsplit_runtime::clients::shortener::{Answer, Fenced, Lock, code};
+use netsplit_runtime::net::call::CallError;
+use netsplit_runtime::net::http::Client;
+use netsplit_runtime::system::Offer;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 

@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use netsplit_checker::{Checker, Evidence, History, Operation, Outcome, Value, Verdict};
-use netsplit_systems::net::Net;
-use netsplit_systems::system::Offer;
+use netsplit_runtime::net::Net;
+use netsplit_runtime::system::Offer;
 use rand_chacha::ChaCha8Rng;
 
 use crate::op::{ROTATION, deal};

@@ -7,10 +7,10 @@ use netsplit_checker::eventual::Eventual;
 use netsplit_checker::objects::kept_names::KeptNames;
 use netsplit_checker::single_holder::SingleHolder;
 use netsplit_checker::{Checker, Value};
-use netsplit_systems::net::call::CallError;
-use netsplit_systems::net::http::Client;
-use netsplit_systems::registry::client::{call, register};
-use netsplit_systems::system::{Level, Offer};
+use netsplit_runtime::clients::registry::{call, register};
+use netsplit_runtime::net::call::CallError;
+use netsplit_runtime::net::http::Client;
+use netsplit_runtime::system::{Level, Offer};
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 

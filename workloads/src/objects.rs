@@ -6,8 +6,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use netsplit_systems::net::Net;
-use netsplit_systems::system::Offer;
+use netsplit_runtime::net::Net;
+use netsplit_runtime::system::Offer;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 use serde_json::Value as Json;

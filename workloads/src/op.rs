@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use netsplit_checker::Value;
-use netsplit_systems::shortener::code;
+use netsplit_runtime::clients::shortener::code;
 use rand::Rng;
 use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;

@@ -6,10 +6,10 @@ use std::sync::Arc;
 use futures::FutureExt;
 use netsplit_checker::presence::Presence;
 use netsplit_checker::{Checker, Value};
-use netsplit_systems::groups::client::{join, leave, members};
-use netsplit_systems::net::call::CallError;
-use netsplit_systems::net::http::Client;
-use netsplit_systems::system::Offer;
+use netsplit_runtime::clients::groups::{join, leave, members};
+use netsplit_runtime::net::call::CallError;
+use netsplit_runtime::net::http::Client;
+use netsplit_runtime::system::Offer;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 

@@ -6,7 +6,7 @@ use netsplit_checker::registers::convergence::Convergence;
 use netsplit_checker::sequential::Sequential;
 use netsplit_checker::timeline::Timeline;
 use netsplit_checker::txn::Model;
-use netsplit_systems::system::Level;
+use netsplit_runtime::system::Level;
 
 /// What a history is held to.
 #[derive(Clone, Copy, Debug)]

@@ -7,8 +7,8 @@ use std::time::Duration;
 use netsplit_checker::finding::Finding;
 use netsplit_checker::objects::total_queue::TotalQueue;
 use netsplit_checker::{Cause, Checker, Evidence, History, Operation, Outcome, Verdict};
-use netsplit_systems::net::Net;
-use netsplit_systems::system::Offer;
+use netsplit_runtime::net::Net;
+use netsplit_runtime::system::Offer;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 

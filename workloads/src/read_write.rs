@@ -5,8 +5,8 @@
 use std::time::Duration;
 
 use netsplit_checker::{Value, models};
-use netsplit_systems::net::Net;
-use netsplit_systems::system::Offer;
+use netsplit_runtime::net::Net;
+use netsplit_runtime::system::Offer;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 

@@ -6,11 +6,11 @@ use std::sync::Arc;
 
 use futures::FutureExt;
 use netsplit_checker::{Value, models};
-use netsplit_systems::net::call::CallError;
-use netsplit_systems::net::http::Client;
-use netsplit_systems::shortener::client::LinkClient;
-use netsplit_systems::shortener::code;
-use netsplit_systems::system::Offer;
+use netsplit_runtime::clients::shortener::LinkClient;
+use netsplit_runtime::clients::shortener::code;
+use netsplit_runtime::net::call::CallError;
+use netsplit_runtime::net::http::Client;
+use netsplit_runtime::system::Offer;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 

@@ -5,11 +5,11 @@ use std::sync::Arc;
 use futures::FutureExt;
 use futures::future::try_join_all;
 use netsplit_checker::{Checker, Value, set_full};
-use netsplit_systems::net::call::CallError;
-use netsplit_systems::net::http::Client;
-use netsplit_systems::shortener::client::LinkClient;
-use netsplit_systems::shortener::{Answer, code};
-use netsplit_systems::system::{Level, Offer};
+use netsplit_runtime::clients::shortener::LinkClient;
+use netsplit_runtime::clients::shortener::{Answer, code};
+use netsplit_runtime::net::call::CallError;
+use netsplit_runtime::net::http::Client;
+use netsplit_runtime::system::{Level, Offer};
 use rand_chacha::ChaCha8Rng;
 
 use crate::op::deal;

@@ -1,7 +1,7 @@
 //! Transactions as plans and histories hold them: a list of micro-operations `[f, key, value]`, each one argument.
 
 use netsplit_checker::Value;
-use netsplit_systems::net::call::CallError;
+use netsplit_runtime::net::call::CallError;
 use serde_json::{Value as Json, json};
 
 use crate::op;

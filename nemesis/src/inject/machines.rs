@@ -4,10 +4,10 @@ use std::cell::Cell;
 use std::rc::Rc;
 use std::time::Duration;
 
-use netsplit_systems::net::conditions::LinkConditions;
-use netsplit_systems::node::clock::Clock;
-use netsplit_systems::node::disk::SimulatedDisk;
-use netsplit_systems::node::pause::PauseGate;
+use netsplit_runtime::net::conditions::LinkConditions;
+use netsplit_runtime::node::clock::Clock;
+use netsplit_runtime::node::disk::SimulatedDisk;
+use netsplit_runtime::node::pause::PauseGate;
 
 /// What is under a host's process, and outlives it.
 #[derive(Clone, Debug, Default)]

@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use netsplit_systems::net::conditions::{Conditions, LinkConditions};
-use netsplit_systems::net::packets::Passage;
-use netsplit_systems::node::clock::Clock;
-use netsplit_systems::node::dice::dice;
-use netsplit_systems::node::disk::Trouble;
+use netsplit_runtime::net::conditions::{Conditions, LinkConditions};
+use netsplit_runtime::net::packets::Passage;
+use netsplit_runtime::node::clock::Clock;
+use netsplit_runtime::node::dice::dice;
+use netsplit_runtime::node::disk::Trouble;
 use rand::Rng;
 
 use crate::{CutKind, Delay, DiskTrouble, Fault, MessageFault, Skew, Step};

@@ -13,8 +13,9 @@
 //! | [`partial_mesh`] | the same over a few neighbours |
 
 pub mod api;
-pub mod client;
 pub mod partial_mesh;
+
+pub use netsplit_runtime::clients::groups as client;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

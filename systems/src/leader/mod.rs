@@ -19,12 +19,14 @@
 //! | [`weakened`] | variants that leave a rule out |
 
 pub mod api;
-pub mod client;
 mod job;
 mod quorum;
 mod supervisor;
 mod voter;
 pub mod weakened;
+
+pub use netsplit_runtime::clients::leader as client;
+pub use netsplit_runtime::clients::leader::Act;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -137,17 +139,6 @@ enum Reply {
     Acted(Act),
     /// Nothing was done, for this reason.
     NotActed(String),
-}
-
-/// What came of an act of the job.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Act {
-    /// The token of the leader that acted.
-    pub token: u64,
-    /// Its name.
-    pub by: Arc<str>,
-    /// The number that it gave out.
-    pub number: u64,
 }
 
 fn start(node: Node, rules: Rules) -> NodeFuture {

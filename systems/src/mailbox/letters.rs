@@ -3,18 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use serde::{Deserialize, Serialize};
-
-use super::Link;
-
-/// A message that arrived: who sent it, and what it says.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Letter {
-    /// The node that sent it.
-    pub from: Arc<str>,
-    /// What it says.
-    pub text: String,
-}
+use super::{Letter, Link};
 
 /// The mailbox; clones are the same.
 #[derive(Clone, Debug, Default)]

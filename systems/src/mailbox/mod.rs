@@ -11,9 +11,10 @@
 //! | [`api`], [`client`] | the HTTP interface, and the client for it |
 
 pub mod api;
-pub mod client;
 mod lane;
 mod letters;
+
+pub use netsplit_runtime::clients::mailbox as client;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -27,8 +28,8 @@ use crate::node::{Node, NodeFuture};
 use crate::system::story::{Failure, Story};
 use crate::system::{Claim, Level, Offer, System, minimum_without};
 use lane::{Delivery, Lane};
-pub use letters::Letter;
 use letters::Letters;
+pub use netsplit_runtime::clients::mailbox::Letter;
 
 /// Everything but messages that are overtaken.
 const IN_ORDER: &[&str] = &minimum_without("reordering");

@@ -14,11 +14,12 @@
 //! | [`api`], [`client`] | the HTTP interface, and the client for it |
 
 pub mod api;
-pub mod client;
 mod coordinator;
 mod reducer;
 mod words;
 mod worker;
+
+pub use netsplit_runtime::clients::map_reduce as client;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

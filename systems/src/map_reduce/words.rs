@@ -1,9 +1,6 @@
 //! Texts: cut into chunks, counted, and shared out among reducers.
 
-use std::collections::BTreeMap;
-
-/// How often each word occurs.
-pub type Counts = BTreeMap<String, u64>;
+pub use netsplit_runtime::clients::map_reduce::Counts;
 
 /// How many words a chunk has.
 const CHUNK: usize = 8;

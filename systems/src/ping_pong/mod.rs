@@ -11,9 +11,10 @@
 //! | `producer`, `consumer` | the two halves of a node |
 
 pub mod api;
-pub mod client;
 mod consumer;
 mod producer;
+
+pub use netsplit_runtime::clients::ping_pong as client;
 
 use std::sync::Arc;
 

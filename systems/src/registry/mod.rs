@@ -18,8 +18,9 @@
 
 pub mod api;
 pub mod available;
-pub mod client;
 pub mod consistent;
+
+pub use netsplit_runtime::clients::registry as client;
 
 use std::future::Future;
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::extract::rejection::{FormRejection, StringRejection};
 use axum::extract::{FromRequestParts, Path, State};
 use axum::http::request::Parts;
-use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, header};
+use axum::http::{HeaderMap, HeaderValue, Method, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
 use axum::{Form, Router};
@@ -14,6 +14,7 @@ use serde::Deserialize;
 use super::fields::{Condition, cache_control, if_match};
 use super::{Answer, Committed, Fenced, Links, Lock, MicroOperation, Target, Unavailable, code};
 
+pub use super::client::FENCING_TOKEN;
 pub use crate::net::call::EFFECT;
 
 /// The longest url that is accepted, in bytes.
@@ -21,9 +22,6 @@ const LONGEST_URL_BYTES: usize = 2048;
 
 /// The longest alias, in bytes.
 const LONGEST_ALIAS_BYTES: usize = 128;
-
-/// On a PUT: the token of a lock. The link keeps the newest that it was written with, and refuses older ones.
-pub const FENCING_TOKEN: HeaderName = HeaderName::from_static("fencing-token");
 
 /// One variant, whichever it is: all share the code of these routes.
 type Shared = Arc<dyn Links>;

@@ -5,7 +5,6 @@
 pub mod api;
 pub mod atomic_commit;
 pub mod cached;
-pub mod client;
 pub(crate) mod commands;
 pub mod crdt;
 pub mod failover;
@@ -18,33 +17,16 @@ pub(crate) mod session;
 pub mod tables;
 mod transaction;
 
+pub use netsplit_runtime::clients::shortener as client;
+pub use netsplit_runtime::clients::shortener::{Answer, Fenced, Lock, code};
+
 #[doc(hidden)]
 pub use crate::raft;
 
 pub use crate::net::call::Unavailable;
 
 use async_trait::async_trait;
-use base64::Engine as _;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use serde::{Deserialize, Serialize};
-use sha2::{Digest, Sha256};
-
-/// The code of a url: base64url, without padding, of the last 4 bytes of its SHA-256.
-pub fn code(url: &str) -> String {
-    let hash = Sha256::digest(url.as_bytes());
-    URL_SAFE_NO_PAD.encode(&hash[hash.len() - 4..])
-}
-
-/// How a variant answers a request about a link: an observation.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Answer {
-    /// It was done.
-    Done,
-    /// The link does not exist.
-    Absent,
-    /// Refused, because the link has this target (`None`: because it does not exist).
-    Refused(Option<String>),
-}
 
 /// Where a link leads.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -100,26 +82,6 @@ pub enum Committed {
     Yes(serde_json::Value),
     /// It took no effect, for this reason.
     Aborted(String),
-}
-
-/// The answer to a request for a lock.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Lock {
-    /// Granted, with this fencing token, higher than all before.
-    Granted(u64),
-    /// Somebody else holds it.
-    Held,
-}
-
-/// The answer to a write that carries a fencing token.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Fenced {
-    /// It was done.
-    Done,
-    /// The link does not exist.
-    Absent,
-    /// Refused, because a write with this newer token was there before.
-    Stale(u64),
 }
 
 /// A way to keep links: what a node does with a request that reached it. What a variant leaves out it does not offer.

@@ -30,12 +30,13 @@
 
 pub mod api;
 mod children;
-pub mod client;
 mod handoff;
 mod placement;
 #[cfg(test)]
 mod tests;
 pub mod weakened;
+
+pub use netsplit_runtime::clients::supervisor as client;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};

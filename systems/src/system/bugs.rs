@@ -41,13 +41,17 @@ const fn line_after(source: &str, marker: &str) -> usize {
     panic!("the source file has no marker comment for this variant");
 }
 
+/// Describes a bug in a file of this crate, or in a file of `netsplit-runtime` that exports its source code as a constant.
 macro_rules! bug {
     ($system:literal, $file:literal, $description:literal) => {
+        bug!($system, concat!("systems/src/", $file), include_str!(concat!("../", $file)), $description)
+    };
+    ($system:literal, $path:expr, $source:expr, $description:literal) => {
         DeliberateBug {
             system: $system,
             description: $description,
-            path: concat!("systems/src/", $file),
-            line: const { line_after(include_str!(concat!("../", $file)), concat!("Deliberate bug in `", $system, "`.")) },
+            path: $path,
+            line: const { line_after($source, concat!("Deliberate bug in `", $system, "`.")) },
         }
     };
 }
@@ -224,7 +228,8 @@ static BUGS: &[DeliberateBug] = &[
     ),
     bug!(
         "redis-everysec",
-        "redis/host.rs",
+        "systems/runtime/src/redis/host.rs",
+        crate::redis::HOST_SOURCE,
         "Redis acknowledges writes immediately but syncs them to disk only once per second. A power loss erases the \
          writes since the last sync"
     ),
@@ -253,7 +258,8 @@ static BUGS: &[DeliberateBug] = &[
     ),
     bug!(
         "redis-torn-multi",
-        "redis/aof.rs",
+        "systems/runtime/src/redis/aof.rs",
+        crate::redis::AOF_SOURCE,
         "recovery leaves a half-written transaction open in the append-only file. The next recovery treats later \
          writes as part of that transaction, so it drops them or applies the half-written transaction too"
     ),

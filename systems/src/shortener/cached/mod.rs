@@ -98,16 +98,6 @@ impl From<Refusal> for Unavailable {
     }
 }
 
-/// A peer that can't have seen a write has done nothing; one that may have seen it, may have.
-impl From<CallError> for Unavailable {
-    fn from(error: CallError) -> Unavailable {
-        match error {
-            CallError::NotSent(reason) | CallError::Refused(reason) => Unavailable::NoEffect(reason),
-            CallError::Lost(reason) => Unavailable::MayTakeEffect(reason),
-        }
-    }
-}
-
 /// Watches every peer: tells `on_up` of one that answers again after it did not, and copies the redirects that it gave.
 fn watch_peers(node: &Node, peers: &Peers<Request, Reply>, tally: &Tally, on_up: impl Fn() + Clone + 'static) {
     for peer in node.peers.clone() {

@@ -1,4 +1,4 @@
-//! A small cluster in a simulation, for the tests of this package.
+//! A small cluster in a simulation, for the unit tests of this crate and of the example systems.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -20,15 +20,15 @@ use crate::node::pause::PauseGate;
 use crate::node::{Node, NodeError, NodeFuture};
 
 /// A cluster whose nodes all run the same code.
-pub(crate) struct Cluster {
-    pub(crate) sim: Sim<'static>,
-    pub(crate) links: LinkConditions,
-    pub(crate) gates: BTreeMap<String, PauseGate>,
-    pub(crate) disks: BTreeMap<String, SimulatedDisk>,
+pub struct Cluster {
+    pub sim: Sim<'static>,
+    pub links: LinkConditions,
+    pub gates: BTreeMap<String, PauseGate>,
+    pub disks: BTreeMap<String, SimulatedDisk>,
 }
 
 /// A node with this disk that has no peers, for what needs none.
-pub(crate) fn alone(name: &str, disk: &SimulatedDisk) -> Node {
+pub fn alone(name: &str, disk: &SimulatedDisk) -> Node {
     Node {
         id: name.into(),
         peers: Vec::new(),
@@ -43,7 +43,7 @@ pub(crate) fn alone(name: &str, disk: &SimulatedDisk) -> Node {
 
 impl Cluster {
     /// Nodes `n1` to `n<size>`.
-    pub(crate) fn start(size: usize, start: impl Fn(Node) -> NodeFuture + Clone + 'static) -> Cluster {
+    pub fn start(size: usize, start: impl Fn(Node) -> NodeFuture + Clone + 'static) -> Cluster {
         let sim = turmoil::Builder::new()
             .epoch(SystemTime::UNIX_EPOCH)
             .rng_seed(1)
@@ -77,12 +77,12 @@ impl Cluster {
     }
 
     /// Runs `client` on a host of its own and returns what it returns.
-    pub(crate) fn ask<T: 'static, F: Future<Output = T> + 'static>(&mut self, client: impl FnOnce(Net) -> F) -> T {
+    pub fn ask<T: 'static, F: Future<Output = T> + 'static>(&mut self, client: impl FnOnce(Net) -> F) -> T {
         self.drive(client, |_, _| ())
     }
 
     /// The same, with `between` called after every step, with the simulated time in milliseconds.
-    pub(crate) fn drive<T: 'static, F: Future<Output = T> + 'static>(
+    pub fn drive<T: 'static, F: Future<Output = T> + 'static>(
         &mut self,
         client: impl FnOnce(Net) -> F,
         mut between: impl FnMut(&mut Cluster, u64),

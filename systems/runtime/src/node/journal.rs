@@ -56,7 +56,8 @@ impl<T: Serialize + DeserializeOwned> Journal<T> {
 
     /// The same with a bug: the torn end stays where it is, and whatever can't be read is taken for one, with all that was
     /// appended behind it.
-    pub(crate) fn open_torn(disk: &Disk, name: &'static str) -> Result<(Journal<T>, Vec<T>), BadJournal> {
+    #[doc(hidden)]
+    pub fn open_torn(disk: &Disk, name: &'static str) -> Result<(Journal<T>, Vec<T>), BadJournal> {
         let (records, ..) = read(&disk.read(name)?);
         Ok((Journal { disk: disk.clone(), name, records: PhantomData }, records))
     }

@@ -7,14 +7,16 @@ use super::{Engine, take_request};
 
 impl Engine {
     /// Every key that commands of a log name, with what it holds now.
-    pub(crate) fn named_by<'e>(&'e self, log: &[u8]) -> impl Iterator<Item = (String, Option<String>)> + use<'e> {
+    #[doc(hidden)]
+    pub fn named_by<'e>(&'e self, log: &[u8]) -> impl Iterator<Item = (String, Option<String>)> + use<'e> {
         let mut log = BytesMut::from(log);
         let commands = std::iter::from_fn(move || take_request(&mut log).ok().flatten());
         commands.filter_map(|command| command.into_iter().nth(1)).map(|key| (text(&key), self.get(&key).map(in_words)))
     }
 
     /// Every key, with what it holds.
-    pub(crate) fn all(&self) -> impl Iterator<Item = (String, Option<String>)> {
+    #[doc(hidden)]
+    pub fn all(&self) -> impl Iterator<Item = (String, Option<String>)> {
         self.entries().map(|(key, value)| (text(key), Some(in_words(value))))
     }
 }

@@ -17,9 +17,9 @@ use crate::node::HTTP_PORT;
 /// Sends requests to the hosts that their URIs name, on connections that it keeps; clones share them.
 ///
 /// ```no_run
-/// # async fn example(node: netsplit_systems::node::Node) -> Result<(), netsplit_systems::net::call::CallError> {
+/// # async fn example(node: netsplit_runtime::node::Node) -> Result<(), netsplit_runtime::net::call::CallError> {
 /// use std::time::Duration;
-/// use netsplit_systems::net::http_client::HttpClient;
+/// use netsplit_runtime::net::http_client::HttpClient;
 ///
 /// let http = HttpClient::new(node.net.clone(), Duration::from_millis(300));
 /// let answer = http.execute(hyper::Request::get("http://n2/kv/a").body("").expect("it is well formed")).await?;

@@ -3,11 +3,20 @@
 use std::sync::Arc;
 
 use hyper::Method;
+use serde::{Deserialize, Serialize};
 
-use super::Letter;
 use crate::net::call::CallError;
 use crate::net::http::Client;
 use crate::net::json;
+
+/// A message that arrived: who sent it, and what it says.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Letter {
+    /// The node that sent it.
+    pub from: Arc<str>,
+    /// What it says.
+    pub text: String,
+}
 
 /// Has `node` send a message to another.
 pub async fn send(http: &mut Client, node: &Arc<str>, to: &str, text: &str) -> Result<bool, CallError> {

@@ -15,7 +15,8 @@ use crate::net::call::{CallError, failure};
 use crate::net::http::Client;
 
 /// An answer that is this value.
-pub(crate) fn answer(value: &impl Serialize) -> Response {
+#[doc(hidden)]
+pub fn answer(value: &impl Serialize) -> Response {
     let json = serde_json::to_string(value).expect("the response serializes to JSON");
     ([(header::CONTENT_TYPE, "application/json")], json).into_response()
 }

@@ -10,7 +10,7 @@ use tokio::sync::Notify;
 
 /// The value; clones are the same one.
 #[derive(Debug)]
-pub(crate) struct Watched<T>(Arc<Shared<T>>);
+pub struct Watched<T>(Arc<Shared<T>>);
 
 #[derive(Debug)]
 struct Shared<T> {
@@ -31,16 +31,16 @@ impl<T> Clone for Watched<T> {
 }
 
 impl<T: Clone> Watched<T> {
-    pub(crate) fn new(value: T) -> Watched<T> {
+    pub fn new(value: T) -> Watched<T> {
         Watched(Arc::new(Shared { current: Mutex::new(Version { number: 0, value }), changed: Notify::new() }))
     }
 
-    pub(crate) fn get(&self) -> T {
+    pub fn get(&self) -> T {
         self.current().value.clone()
     }
 
     /// Puts `value` in the place of the one before, and wakes whoever waits, even if both are equal.
-    pub(crate) fn set(&self, value: T) {
+    pub fn set(&self, value: T) {
         {
             let mut current = self.current();
             current.number += 1;
@@ -50,7 +50,7 @@ impl<T: Clone> Watched<T> {
     }
 
     /// A reader that waits for what changes after this call.
-    pub(crate) fn follow(&self) -> Follower<T> {
+    pub fn follow(&self) -> Follower<T> {
         Follower { seen: self.current().number, watched: self.clone() }
     }
 
@@ -61,14 +61,14 @@ impl<T: Clone> Watched<T> {
 
 /// A reader that knows which change it has seen last.
 #[derive(Debug)]
-pub(crate) struct Follower<T> {
+pub struct Follower<T> {
     watched: Watched<T>,
     seen: u64,
 }
 
 impl<T: Clone> Follower<T> {
     /// Waits for a change that was not seen; it is then.
-    pub(crate) async fn changed(&mut self) {
+    pub async fn changed(&mut self) {
         loop {
             // Made before the look: a change in between wakes it.
             let changed = self.watched.0.changed.notified();
@@ -82,7 +82,7 @@ impl<T: Clone> Follower<T> {
     }
 
     /// The value as soon as `pick` takes something of it.
-    pub(crate) async fn first<R>(&mut self, pick: impl Fn(&T) -> Option<R>) -> R {
+    pub async fn first<R>(&mut self, pick: impl Fn(&T) -> Option<R>) -> R {
         loop {
             {
                 let current = self.watched.current();

@@ -12,16 +12,22 @@ use crate::node::watched::Watched;
 
 /// Ends the node when its disk fails; clones end the same node.
 #[derive(Clone, Debug)]
-pub(crate) struct FailStop(Watched<Option<DiskError>>);
+pub struct FailStop(Watched<Option<DiskError>>);
+
+impl Default for FailStop {
+    fn default() -> FailStop {
+        FailStop::new()
+    }
+}
 
 impl FailStop {
     /// For a node whose disk is well.
-    pub(crate) fn new() -> FailStop {
+    pub fn new() -> FailStop {
         FailStop(Watched::new(None))
     }
 
     /// What the disk gave. Of a disk that has failed nobody ever gets an answer.
-    pub(crate) async fn checked<T>(&self, result: Result<T, DiskError>) -> T {
+    pub async fn checked<T>(&self, result: Result<T, DiskError>) -> T {
         match result {
             Ok(done) if self.0.get().is_none() => done,
             Ok(_) => pending().await,
@@ -33,7 +39,7 @@ impl FailStop {
     }
 
     /// Does the node's work until the disk fails.
-    pub(crate) async fn guard(&self, work: impl Future<Output = Result<(), NodeError>>) -> Result<(), NodeError> {
+    pub async fn guard(&self, work: impl Future<Output = Result<(), NodeError>>) -> Result<(), NodeError> {
         let mut failure = self.0.follow();
         tokio::select! {
             biased;

@@ -2,15 +2,57 @@
 
 use std::sync::Arc;
 
+use base64::Engine as _;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use bytes::Bytes;
 use http_body_util::Full;
 use hyper::header::{CONTENT_TYPE, HOST, HeaderName, HeaderValue, IF_MATCH, LINK, LOCATION};
 use hyper::{Method, Request, Response, StatusCode};
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
 
-use super::api::FENCING_TOKEN;
-use super::{Answer, Fenced, Lock};
 use crate::net::call::{CallError, body, failure};
 use crate::net::http;
+
+/// On a PUT: the token of a lock. The link keeps the newest that it was written with, and refuses older ones.
+pub const FENCING_TOKEN: HeaderName = HeaderName::from_static("fencing-token");
+
+/// The code of a url: base64url, without padding, of the last 4 bytes of its SHA-256.
+pub fn code(url: &str) -> String {
+    let hash = Sha256::digest(url.as_bytes());
+    URL_SAFE_NO_PAD.encode(&hash[hash.len() - 4..])
+}
+
+/// How a variant answers a request about a link: an observation.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Answer {
+    /// It was done.
+    Done,
+    /// The link does not exist.
+    Absent,
+    /// Refused, because the link has this target (`None`: because it does not exist).
+    Refused(Option<String>),
+}
+
+/// The answer to a request for a lock.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Lock {
+    /// Granted, with this fencing token, higher than all before.
+    Granted(u64),
+    /// Somebody else holds it.
+    Held,
+}
+
+/// The answer to a write that carries a fencing token.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Fenced {
+    /// It was done.
+    Done,
+    /// The link does not exist.
+    Absent,
+    /// Refused, because a write with this newer token was there before.
+    Stale(u64),
+}
 
 /// The link shortener's interface, over an HTTP client.
 #[derive(Debug)]

@@ -1,13 +1,16 @@
 //! The client of word counts.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use hyper::Method;
 
-use super::Counts;
 use crate::net::call::CallError;
 use crate::net::http::Client;
 use crate::net::json;
+
+/// How often each word occurs.
+pub type Counts = BTreeMap<String, u64>;
 
 /// Submits a job: the words of `text` are to be counted.
 pub async fn submit(http: &mut Client, node: &Arc<str>, job: &str, text: &str) -> Result<bool, CallError> {

@@ -13,11 +13,13 @@
 pub mod clock;
 pub mod dice;
 pub mod disk;
-pub(crate) mod fail_stop;
+#[doc(hidden)]
+pub mod fail_stop;
 pub mod journal;
 pub mod monitor;
 pub mod pause;
-pub(crate) mod watched;
+#[doc(hidden)]
+pub mod watched;
 
 use std::future::Future;
 use std::pin::Pin;

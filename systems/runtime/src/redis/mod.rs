@@ -23,7 +23,7 @@
 //!
 //! ```
 //! use bytes::{Bytes, BytesMut};
-//! use netsplit_systems::redis::{Engine, Session, aof, take_request};
+//! use netsplit_runtime::redis::{Engine, Session, aof, take_request};
 //!
 //! let mut engine = Engine::default();
 //! let mut session = Session::default();
@@ -66,3 +66,11 @@ pub use engine::{Answer, Engine};
 pub use reply::Reply;
 pub use request::{ProtocolError, encode_request, take_request};
 pub use session::Session;
+
+/// The source code of [`aof`]. `netsplit-systems` searches it at compile time for the line of a deliberate bug.
+#[doc(hidden)]
+pub const AOF_SOURCE: &str = include_str!("aof.rs");
+
+/// The source code of [`host`]. `netsplit-systems` searches it at compile time for the line of a deliberate bug.
+#[doc(hidden)]
+pub const HOST_SOURCE: &str = include_str!("host.rs");

@@ -21,8 +21,8 @@ use crate::node::{NodeError, spawn};
 /// different connections side by side.
 ///
 /// ```
-/// use netsplit_systems::node::{Node, NodeFuture};
-/// use netsplit_systems::net::rpc;
+/// use netsplit_runtime::node::{Node, NodeFuture};
+/// use netsplit_runtime::net::rpc;
 ///
 /// fn doubler(node: Node) -> NodeFuture {
 ///     Box::pin(async move { rpc::serve(&node.net, 1234, |number: u32| async move { number * 2 }).await })

@@ -61,7 +61,8 @@ impl InvariantMonitor {
     }
 
     /// Reports the role of `node` both as text and as an annotation.
-    pub(crate) fn report_role(&self, node: &Arc<str>, role: Role) {
+    #[doc(hidden)]
+    pub fn report_role(&self, node: &Arc<str>, role: Role) {
         let text = match role.term {
             Some((word, number)) => format!("{}, {word} {number}", role.name),
             None => role.name.clone(),
@@ -78,23 +79,25 @@ impl InvariantMonitor {
 
 /// Where one node says what it holds; clones are the same.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct StateLog {
+#[doc(hidden)]
+pub struct StateLog {
     node: Arc<str>,
     monitor: InvariantMonitor,
 }
 
 impl StateLog {
-    pub(crate) fn new(node: &Arc<str>, monitor: &InvariantMonitor) -> StateLog {
+    /// Creates a log that reports the state of `node` to `monitor`.
+    pub fn new(node: &Arc<str>, monitor: &InvariantMonitor) -> StateLog {
         StateLog { node: node.clone(), monitor: monitor.clone() }
     }
 
     /// See [`InvariantMonitor::holds`].
-    pub(crate) fn holds(&self, key: &str, value: Option<String>) {
+    pub fn holds(&self, key: &str, value: Option<String>) {
         self.monitor.holds(&self.node, key, value);
     }
 
     /// Reports a stored value together with its version number, if it has a version.
-    pub(crate) fn holds_version(&self, key: &str, value: String, version: Option<u64>) {
+    pub fn holds_version(&self, key: &str, value: String, version: Option<u64>) {
         if let Some(version) = version {
             let state = &mut *self.monitor.state();
             state.annotations.versions.insert(state.states.len(), version);
@@ -103,7 +106,7 @@ impl StateLog {
     }
 
     /// See [`InvariantMonitor::report_role`].
-    pub(crate) fn role(&self, role: Role) {
+    pub fn role(&self, role: Role) {
         self.monitor.report_role(&self.node, role);
     }
 }

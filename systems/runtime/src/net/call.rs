@@ -37,6 +37,16 @@ pub enum Unavailable {
     NotCached,
 }
 
+/// A peer that can't have seen a write has done nothing; one that may have seen it, may have.
+impl From<CallError> for Unavailable {
+    fn from(error: CallError) -> Unavailable {
+        match error {
+            CallError::NotSent(reason) | CallError::Refused(reason) => Unavailable::NoEffect(reason),
+            CallError::Lost(reason) => Unavailable::MayTakeEffect(reason),
+        }
+    }
+}
+
 /// Says, on a 503, whether the request may still take effect: `none` or `unknown`.
 pub const EFFECT: HeaderName = HeaderName::from_static("effect");
 

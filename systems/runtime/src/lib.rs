@@ -1,0 +1,38 @@
+//! The runtime for distributed systems that run under netsplit.
+//!
+//! Each node of a system is an async function that takes a [`node::Node`]. The `Node` provides the network, the disk, the clock
+//! and the random number generator, so the same code runs in the simulation and on real sockets. A [`system::System`] gives the
+//! function a name and states the system's guarantees.
+//!
+//! | Module | Contents |
+//! |---|---|
+//! | [`node`] | A node's name, peers, disk, clock and random number generator |
+//! | [`net`] | Connections, HTTP, RPC and messages between peers |
+//! | [`system`] | The description of a system: its operations, guarantees and known failure modes |
+//! | [`drop_in`] | Simulated replacements for parts of `tokio`, `axum` and `reqwest` |
+//! | `redis` | The simulated Redis host that a system can request with [`system::System::redis`] |
+//! | `clients` | The HTTP clients that the built-in workloads use |
+//! | `annotations` | Typed facts about the errors and node states in a recording |
+//!
+//! The last three modules are internal to netsplit. The example systems are in the `netsplit-systems` crate.
+//!
+//! **Architecture invariant:** a node knows nothing of tests, seeds or faults. Its randomness, clock, disk and links come in
+//! with [`node::Node`].
+
+#[doc(hidden)]
+pub mod annotations;
+#[doc(hidden)]
+pub mod clients;
+mod compat;
+pub mod drop_in;
+pub mod net;
+pub mod node;
+#[doc(hidden)]
+pub mod redis;
+pub mod system;
+// A Cargo feature would make `cargo test` rebuild every crate that `cargo build` has already built.
+#[doc(hidden)]
+pub mod test_cluster;
+
+#[doc(hidden)]
+pub use compat::*;
