@@ -48,13 +48,9 @@ impl ProgramCluster {
                 format!("`discover.at` names `{at}`, but there is no `[services.{at}]` table"),
             ));
         }
-        let dialect = |step: &Request| step.statement().map(|(dialect, _)| dialect);
-        if self.transactions.iter().any(|it| dialect(&it.read).is_none() || dialect(&it.read) != dialect(&it.append)) {
-            let example = "append = { sql = \"UPDATE …\" }";
-            return Some(flaw(
-                "transactions",
-                format!("`[transactions]` needs two `sql` requests or two `mysql` requests, such as {example}"),
-            ));
+        if let Some(invalid) = self.request_tables().find_map(|(name, table)| Some(flaw(name, table.validate().err()?)))
+        {
+            return Some(invalid);
         }
         if self.ready.as_ref().is_some_and(Request::has_placeholder) {
             return Some(flaw(

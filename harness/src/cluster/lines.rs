@@ -16,8 +16,10 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 
 use super::template::OfNode;
-use super::values::{brief, count, elements, history_value, register};
+use super::values::brief;
 use super::words::Words;
+use super::workloads::Definition;
+pub use super::workloads::Does;
 
 /// A program that does what clients are to do.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -30,30 +32,6 @@ pub struct ClientProgram {
     /// How long a client holds a lock: 100 ms if left out.
     #[serde(default, skip_serializing_if = "Option::is_none", with = "super::some_duration")]
     pub hold: Option<Duration>,
-}
-
-/// A workload, by the operations that it asks for.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum Does {
-    /// `read` and `write` a key.
-    Registers,
-    /// These, and `cas`, whose value is what it expects and what it writes.
-    CasRegisters,
-    /// `add` a number, and `read` all.
-    Set,
-    /// `increment` a key by one, and `read` it.
-    Counter,
-    /// `txn` of one step: `["append", KEY, NUMBER]`, or `["r", KEY, null]`, which is answered with a list in the place of the null.
-    Lists,
-    /// `txn` of several such steps.
-    Transactions,
-    /// `acquire` a key and `release` it, both with a value that no other holder has.
-    Lock,
-    /// `enqueue` a number at a key, `dequeue` one, and `drain` all; one may come out again.
-    Queue,
-    /// The same, and none may.
-    ExactlyOnceQueue,
 }
 
 /// What a program answers.
@@ -103,7 +81,7 @@ pub(crate) fn answer(workload: &str, op: &Op, line: &str) -> Result<Result<Value
         )
     })?;
     Ok(match answer {
-        Answer::Ok { value } => observed(workload, op, value),
+        Answer::Ok { value } => (Definition::named(workload)?.decode)(op, Some(value).filter(|value| !value.is_null())),
         Answer::Fail { error } => Err(CallError::Refused(error)),
         Answer::Info { error } => Err(CallError::Lost(error)),
     })
@@ -112,30 +90,6 @@ pub(crate) fn answer(workload: &str, op: &Op, line: &str) -> Result<Result<Value
 /// The name or address of the node that a program says it has asked in the end.
 pub(crate) fn answerer(line: &str) -> Option<String> {
     Some(serde_json::from_str::<Json>(line).ok()?.get("node")?.as_str()?.to_owned())
-}
-
-/// What was observed, as a history shows it.
-fn observed(workload: &str, op: &Op, value: Json) -> Result<Value, CallError> {
-    let value = Some(value).filter(|value| !value.is_null());
-    match (workload, op.f.as_str()) {
-        ("set", "read") | (_, "drain") => Ok(Value::list(elements(value)?.iter().map(history_value))),
-        ("counter", "read") => count(value),
-        ("counter", _) => Ok(Value::Nil),
-        (_, "read" | "dequeue") => register(value),
-        (_, "txn") => {
-            let whole = || CallError::Lost("a transaction is answered with all its steps".into());
-            let steps = value.as_ref().and_then(Json::as_array).filter(|steps| steps.len() == op.args.len());
-            let steps = steps.ok_or_else(whole)?.iter().zip(&op.args).map(|(answer, asked)| {
-                if asked[0] != "r" {
-                    return Ok(asked.clone());
-                }
-                let read = elements(answer.get(2).filter(|read| !read.is_null()).cloned())?;
-                Ok(json!(["r", asked[1], read]))
-            });
-            Ok(Op::new(&op.f, steps.collect::<Result<Vec<_>, CallError>>()?).value())
-        }
-        _ => Ok(op.value()),
-    }
 }
 
 #[cfg(test)]

@@ -10,8 +10,7 @@ const KEY: &str = "k0";
 
 impl ProgramCluster {
     pub(super) fn has_one_object(&self, workload: &str) -> bool {
-        let requests = self.requests_of(workload);
-        !requests.is_empty() && !requests.iter().any(|request| request.has_key())
+        self.request_table(workload).is_some_and(|table| !table.requests().iter().any(|request| request.has_key()))
     }
 
     /// The scripts of a workload, all on one key unless its requests can tell keys apart.

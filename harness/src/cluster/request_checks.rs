@@ -8,9 +8,9 @@ use axum::http::HeaderName;
 
 use super::ProgramCluster;
 use super::outcome::Intent;
-use super::protocol::statements::verbs;
 use super::request::{Call, Request};
 use super::request_config::{Login, RequestOptions};
+use super::workloads::RequestTable;
 
 /// A problem with a request.
 pub(super) struct RequestError {
@@ -23,103 +23,81 @@ pub(super) struct RequestError {
 const UNSUPPORTED_COMMANDS: &[&str] = &["MULTI", "SUBSCRIBE", "PSUBSCRIBE", "SSUBSCRIBE", "MONITOR", "HELLO"];
 
 impl ProgramCluster {
-    /// Returns every request with its TOML path and its intent.
-    fn requests_mut(&mut self) -> Vec<(Vec<String>, Intent, &mut Request)> {
-        let mut all = Vec::new();
-        let mut add = |path: &[&str], intent, request| {
-            all.push((path.iter().map(ToString::to_string).collect(), intent, request));
-        };
-        if let Some(registers) = &mut self.registers {
-            add(&["registers", "read"], Intent::Read, &mut registers.read);
-            add(&["registers", "write"], Intent::Write, &mut registers.write);
-            if let Some(cas) = &mut registers.cas {
-                add(&["registers", "cas"], Intent::Cas, cas);
+    /// Calls `visit` with the TOML path and the intent of every request.
+    fn visit_requests(&mut self, mut visit: impl FnMut(&[&str], Intent, &mut Request)) {
+        self.visit_request_tables(|name, table| {
+            for (key, intent, request) in table.requests_mut() {
+                visit(&[name, key], intent, request);
             }
-        }
-        if let Some(set) = &mut self.set {
-            add(&["set", "read"], Intent::ReadList, &mut set.read);
-            add(&["set", "add"], Intent::Write, &mut set.add);
-        }
-        if let Some(counter) = &mut self.counter {
-            add(&["counter", "read"], Intent::Read, &mut counter.read);
-            add(&["counter", "increment"], Intent::Write, &mut counter.increment);
-        }
-        if let Some(lists) = &mut self.lists {
-            add(&["lists", "read"], Intent::ReadList, &mut lists.read);
-            add(&["lists", "append"], Intent::Write, &mut lists.append);
-        }
-        if let Some(transactions) = &mut self.transactions {
-            add(&["transactions", "read"], Intent::ReadList, &mut transactions.read);
-            add(&["transactions", "append"], Intent::Write, &mut transactions.append);
-        }
+        });
         if let Some(ready) = &mut self.ready {
-            add(&["health_check"], Intent::Ready, ready);
+            visit(&["health_check"], Intent::Ready, ready);
         }
         if let Some(leader) = &mut self.leader {
-            add(&["leader"], Intent::Read, leader);
+            visit(&["leader"], Intent::Read, leader);
         }
         if let Some(discover) = &mut self.discover {
-            add(&["discover", "ask"], Intent::Read, &mut discover.ask);
+            visit(&["discover", "ask"], Intent::Read, &mut discover.ask);
         }
         for (name, request) in &mut self.monotonic {
-            add(&["monotonic", name], Intent::Read, request);
+            visit(&["monotonic", name], Intent::Read, request);
         }
-        all
     }
 
     /// Applies the top-level `user`, `password` and `database` to the Redis and SQL requests. Returns whether there are any.
     pub(super) fn apply_default_login(&mut self, defaults: &Login) -> bool {
-        let mut requests = self.requests_mut();
-        requests.retain(|(_, _, request)| !matches!(request.call(), Call::Http(..)));
-        for (_, _, request) in &mut requests {
-            let options = request.options().clone();
-            request.set_options(RequestOptions { login: options.login.or(defaults), ..options });
-        }
-        !requests.is_empty()
+        let mut is_applied = false;
+        self.visit_requests(|_, _, request| {
+            if !matches!(request.call(), Call::Http(..)) {
+                let options = request.options().clone();
+                request.set_options(RequestOptions { login: options.login.or(defaults), ..options });
+                is_applied = true;
+            }
+        });
+        is_applied
     }
 
     /// Returns the first problem with a request.
     pub(super) fn validate_requests(&self) -> Result<(), RequestError> {
-        for (path, intent, request) in self.clone().requests_mut() {
-            validate_keys(request, intent)
-                .and_then(|()| validate_protocol(request, intent))
-                .and_then(|()| self.validate_in_table(&path[0], request, intent))
-                .map_err(|reason| RequestError { reason: format!("`{}`: {reason}", path.join(".")), path })?;
-        }
-        Ok(())
+        let mut first_error = None;
+        self.clone().visit_requests(|path, intent, request| {
+            if first_error.is_none() {
+                first_error = self.validate_request(path[0], request, intent).err().map(|reason| RequestError {
+                    reason: format!("`{}`: {reason}", path.join(".")),
+                    path: path.iter().map(ToString::to_string).collect(),
+                });
+            }
+        });
+        first_error.map_or(Ok(()), Err)
     }
 
-    /// Checks a request against its workload and the workload's other requests.
-    fn validate_in_table(&self, table: &str, request: &Request, intent: Intent) -> Result<(), String> {
-        let siblings = self.requests_of(table);
-        let has_value = matches!(intent, Intent::Write | Intent::Cas) && table != "counter" || table == "set";
-        reject(request.names("value") && !has_value, "this request has no `{value}` to send; remove the placeholder")?;
-        if table == "set" {
-            let has_parts = self.set.iter().any(|set| set.parts.is_some_and(|parts| parts.get() > 1));
-            return reject(has_parts && !request.has_key(), "`parts` needs `{key}` in both `add` and `read`");
+    /// Checks one request. `top_level_key` is the first key of the request's TOML path.
+    fn validate_request(&self, top_level_key: &str, request: &Request, intent: Intent) -> Result<(), String> {
+        validate_keys(request, intent)?;
+        validate_protocol(request, intent)?;
+        match self.request_table(top_level_key) {
+            Some(table) => table.validate_request(request, intent),
+            // Requests outside a workload, such as `leader`, never send a value.
+            None => validate_value_placeholder(request, false),
         }
-        reject(
-            !request.has_key() && siblings.iter().any(|sibling| sibling.has_key()),
-            "the other requests of this table use `{key}`; use it in all of them or in none",
-        )?;
-        let Some((_, statement)) = request.statement().filter(|_| table == "transactions") else { return Ok(()) };
-        let options = request.options();
-        reject(
-            verbs(statement.as_str()).iter().any(|verb| ["START", "COMMIT", "ROLLBACK"].contains(&verb.as_str())),
-            "netsplit begins and commits each transaction itself; write only the statements of one step",
-        )?;
-        reject(
-            !options.ok_texts.is_empty() || !options.more_none.is_empty(),
-            "`ok` and `none` have no effect in a transaction, because an error aborts it",
-        )?;
-        reject(
-            siblings.iter().any(|sibling| sibling.port != request.port || sibling.options().login != options.login),
-            "a transaction uses one connection; give both requests the same `port`, `user`, `password` and `database`",
-        )
     }
 }
 
-fn reject(condition: bool, reason: &str) -> Result<(), String> {
+/// Rejects `{value}` in a request whose operation has no value.
+pub(super) fn validate_value_placeholder(request: &Request, has_value: bool) -> Result<(), String> {
+    reject(request.names("value") && !has_value, "this request has no `{value}` to send; remove the placeholder")
+}
+
+/// Rejects a request without `{key}` if another request of its table uses `{key}`.
+pub(super) fn validate_key_placeholder(request: &Request, table: &dyn RequestTable) -> Result<(), String> {
+    reject(
+        !request.has_key() && table.requests().iter().any(|sibling| sibling.has_key()),
+        "the other requests of this table use `{key}`; use it in all of them or in none",
+    )
+}
+
+/// Returns `reason` as an error if `condition` is true.
+pub(super) fn reject(condition: bool, reason: &str) -> Result<(), String> {
     if condition { Err(reason.into()) } else { Ok(()) }
 }
 
