@@ -12,8 +12,14 @@ use std::sync::{Mutex, PoisonError};
 use serde_json::json;
 use sha2::{Digest, Sha256};
 
-use super::ProgramCluster;
+use super::lines::ClientProgram;
 use super::ready_made::{READY_MADE, RELEASED};
+use super::request::Request;
+use super::request_config::{Login, Matchers, RequestOptions};
+use super::route::Discover;
+use super::workloads::{Counter, Lists, Registers, Set, Transactions};
+use super::{ExtraNodes, NodeOverride, ProgramCluster};
+use crate::maelstrom::Maelstrom;
 use crate::untrusted::{quoted, shown};
 
 /// What this process may run.
@@ -67,10 +73,12 @@ impl ProgramCluster {
     }
 
     /// All that decides what its programs do on this machine.
+    ///
+    /// The patterns here and in [`classify_nested_keys`] name every field, so that a new config key does not compile until
+    /// it is either hashed or explicitly ignored. Hash a key if it affects which programs run or what they can access.
+    /// Hash a new key only when it is set, so that existing fingerprints stay valid.
     fn fingerprint(&self) -> String {
-        let ProgramCluster { command, prepare, client, environment, files, node, also, .. } = self;
-        let all = json!([
-            self.here(),
+        let ProgramCluster {
             command,
             prepare,
             client,
@@ -78,13 +86,44 @@ impl ProgramCluster {
             files,
             node,
             also,
-            self.peer,
-            self.separator,
-            self.port
-        ]);
+            peer,
+            separator,
+            port,
+            copy,
+            share,
+            // Only the file's directory matters, which `here` returns.
+            file: _,
+            // These keys change how often and when the programs run, but not which programs run.
+            nodes: _,
+            start: _,
+            date: _,
+            deadline: _,
+            quiet: _,
+            rate: _,
+            keys: _,
+            timeouts: _,
+            real_time: _,
+            // These keys describe the requests that netsplit sends to the nodes.
+            ready: _,
+            leader: _,
+            monotonic: _,
+            retry: _,
+            discover: _,
+            registers: _,
+            set: _,
+            counter: _,
+            lists: _,
+            transactions: _,
+            maelstrom: _,
+            // These keys only affect the checks and the reports.
+            name: _,
+            promises: _,
+            tolerates: _,
+        } = self;
+        let all = json!([self.here(), command, prepare, client, environment, files, node, also, peer, separator, port]);
         // What was remembered without `copy` stays so.
-        let all = if self.copy.is_empty() { all } else { json!([all, self.copy]) };
-        let all = if self.share.is_empty() { all } else { json!([all, { "share": self.share }]) };
+        let all = if copy.is_empty() { all } else { json!([all, copy]) };
+        let all = if share.is_empty() { all } else { json!([all, { "share": share }]) };
         format!("{:x}", Sha256::digest(all.to_string()))
     }
 
@@ -98,6 +137,62 @@ impl ProgramCluster {
         self.all_commands().map(words).collect()
     }
 }
+
+/// Fails to compile when a nested table of the config gains a key. See [`ProgramCluster::fingerprint`].
+const fn classify_nested_keys() {
+    // These tables are hashed in their serialized form. A new key needs `skip_serializing_if` for its default value.
+    let _ = |ClientProgram { command: _, does: _, hold: _ }: ClientProgram| ();
+    let _ = |NodeOverride { command: _, prepare: _, environment: _, files: _ }: NodeOverride| ();
+    let _ = |ExtraNodes { nodes: _, command: _, prepare: _, environment: _, files: _ }: ExtraNodes| ();
+
+    // These tables are not hashed, because none of their keys starts a program or grants access to a file.
+    let _ = |Discover { at: _, ask: _ }: Discover| ();
+    let _ = |Registers { read: _, write: _, cas: _ }: Registers| ();
+    let _ = |Set { parts: _, add: _, read: _ }: Set| ();
+    let _ = |Counter { increment: _, read: _ }: Counter| ();
+    let _ = |Lists { append: _, read: _ }: Lists| ();
+    let _ = |Transactions { append: _, read: _ }: Transactions| ();
+    let _ = |Request {
+                 get: _,
+                 put: _,
+                 post: _,
+                 patch: _,
+                 delete: _,
+                 redis: _,
+                 sql: _,
+                 mysql: _,
+                 port: _,
+                 body: _,
+                 headers: _,
+                 none: _,
+                 ok: _,
+                 unavailable: _,
+                 redirect: _,
+                 header: _,
+                 refused: _,
+                 value: _,
+                 base64: _,
+             }: Request| ();
+    let _ = |RequestOptions { ok_texts: _, refused_texts: _, more_none: _, unknown: _, login: _ }: RequestOptions| ();
+    let _ = |Login { user: _, password: _, database: _ }: Login| ();
+    let _ = |Matchers { statuses: _, texts: _ }: Matchers| ();
+    let _ = |Maelstrom {
+                 workload: _,
+                 latency_ms: _,
+                 latency_dist: _,
+                 topology: _,
+                 availability_ppm: _,
+                 consistency_models: _,
+                 key_count: _,
+                 max_txn_length: _,
+                 max_writes_per_key: _,
+                 nemesis_interval_ms: _,
+                 log_net_send: _,
+                 log_net_recv: _,
+             }: Maelstrom| ();
+}
+
+const _: () = classify_nested_keys();
 
 /// The file that says that a cluster is remembered; `None` where the user has no folder.
 fn remembered(fingerprint: &str) -> Option<PathBuf> {
