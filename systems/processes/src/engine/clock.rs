@@ -22,6 +22,7 @@ use std::os::unix::fs::FileExt;
 use std::time::Duration;
 
 use nix::errno::Errno;
+use nix::fcntl::{FcntlArg, SealFlag, fcntl};
 use nix::libc;
 use nix::sys::memfd::{MFdFlags, memfd_create};
 use rand_chacha::ChaCha8Rng;
@@ -82,12 +83,15 @@ pub(crate) struct Clock {
 impl Clock {
     /// Machines are never switched on in the same microsecond: where they were, programs that draw from the time draw the same.
     pub(crate) fn new(random: &mut ChaCha8Rng, date: Duration) -> Result<Clock, Error> {
-        let page =
-            memfd_create(c"clock", MFdFlags::MFD_CLOEXEC).map_err(Error::system("creating a node's clock page"))?;
+        let page = memfd_create(c"clock", MFdFlags::MFD_CLOEXEC | MFdFlags::MFD_ALLOW_SEALING)
+            .map_err(Error::system("creating a node's clock page"))?;
         let page = File::from(page);
         page.set_len(0x2000)
             .and_then(|()| page.write_all_at(&CLOCK_CODE, CODE - PAGE))
             .map_err(Error::system("writing a node's clock page"))?;
+        // Every program on the node inherits the file. The seals prevent it from resizing the file or blocking writes.
+        let seals = SealFlag::F_SEAL_SHRINK | SealFlag::F_SEAL_GROW | SealFlag::F_SEAL_SEAL;
+        fcntl(&page, FcntlArg::F_ADD_SEALS(seals)).map_err(Error::system("sealing a node's clock page"))?;
         let map = |offset| SharedWords::new(&page, offset).map_err(Error::system("mapping a node's clock page"));
         let (words, code) = (map(0)?, map(CODE - PAGE)?);
         for (place, calls) in [&READS_OF_FILES[..], &OTHERS].into_iter().enumerate() {
@@ -256,4 +260,35 @@ pub(crate) fn is_wall(number: i32) -> bool {
 
 pub(crate) fn nanoseconds(time: Duration) -> u64 {
     u64::try_from(time.as_nanos()).unwrap_or(u64::MAX)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn new_clock() -> Clock {
+        Clock::new(&mut random::stream(1, 0, 0), WALL_START).unwrap()
+    }
+
+    #[test]
+    fn clock_file_cannot_be_resized_or_sealed_against_writes() {
+        let mut clock = new_clock();
+        for length in [0, 0x1000, 0x3000] {
+            assert_eq!(clock.page.set_len(length).unwrap_err().raw_os_error(), Some(libc::EPERM), "length {length}");
+        }
+        assert_eq!(fcntl(&clock.page, FcntlArg::F_ADD_SEALS(SealFlag::F_SEAL_FUTURE_WRITE)), Err(Errno::EPERM));
+        clock.set(Duration::from_secs(1));
+        assert_eq!(clock.since_start(), Duration::from_secs(1));
+        assert_eq!(clock.try_note(b"still writable"), Ok(PAGE + NOTES));
+    }
+
+    #[test]
+    fn mapping_requires_a_sealed_file_that_contains_the_page() {
+        let unsealed = File::from(memfd_create(c"unsealed", MFdFlags::MFD_CLOEXEC).unwrap());
+        unsealed.set_len(0x1000).unwrap();
+        assert!(SharedWords::new(&unsealed, 0).is_err());
+        let clock = new_clock();
+        assert!(SharedWords::new(&clock.page, 0x1000).is_ok());
+        assert!(SharedWords::new(&clock.page, 0x2000).is_err());
+    }
 }

@@ -17,6 +17,7 @@ use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use nix::errno::Errno;
+use nix::fcntl::{FcntlArg, SealFlag, fcntl};
 use nix::libc;
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use nix::unistd::Pid;
@@ -328,10 +329,17 @@ pub(crate) fn remove_segment(id: i32) {
 pub(crate) struct SharedWords(NonNull<[AtomicU64; 512]>);
 
 impl SharedWords {
-    /// An `Err` if there is no memory for it. The file has a whole page there.
+    /// Maps the page at `offset` in a memfd.
+    ///
+    /// Fails unless the file contains the whole page and is sealed with `F_SEAL_SHRINK`. Without the seal, any process
+    /// that shares the file could truncate it, and the next access would kill this process with `SIGBUS`.
     pub(crate) fn new(file: &File, offset: u64) -> io::Result<SharedWords> {
+        let seals = SealFlag::from_bits_retain(fcntl(file, FcntlArg::F_GET_SEALS)?);
+        if !seals.contains(SealFlag::F_SEAL_SHRINK) || file.metadata()?.len().saturating_sub(offset) < 4096 {
+            return Err(Errno::EINVAL.into());
+        }
         let access = libc::PROT_READ | libc::PROT_WRITE;
-        // SAFETY: the kernel chooses a place that nobody uses, and nobody cuts the file off.
+        // SAFETY: the kernel chooses an unused address, and the seal keeps the page inside the file.
         let page = unsafe { libc::mmap(null_mut(), 4096, access, libc::MAP_SHARED, file.as_raw_fd(), offset as i64) };
         if page == libc::MAP_FAILED {
             return Err(io::Error::last_os_error());
