@@ -33,7 +33,7 @@ impl Engine {
             }
             Some(Approval::Closes(number)) => {
                 let process = thread.process;
-                self.processes.get_mut(&process).map(|process| process.descriptors.remove(&number));
+                self.tasks.processes.get_mut(&process).map(|process| process.descriptors.remove(&number));
             }
             _ => {}
         }

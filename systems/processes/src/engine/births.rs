@@ -33,14 +33,13 @@ impl Engine {
     }
 
     fn bears(&mut self, id: ThreadId) -> Result<ProcessId, Error> {
-        let parent = &self.threads[&id];
+        let parent = &self.tasks.threads[&id];
         let (tid, node, of, entry) = (parent.tid, parent.node, parent.process, parent.entry);
         let child = newborn(tid)?;
-        if !self.unborn.remove(&child) {
+        if !self.tasks.take_early_stop(child) {
             sys::wait(Some(child)).map_err(Error::system("waiting for a new thread"))?;
         }
-        self.births += 1;
-        let new = ThreadId(self.births);
+        let new = self.tasks.allocate_id();
         self.nodes[node.0].last_number += 1;
         let number = self.nodes[node.0].last_number;
         let Some(After::Clone { thread, parent_number, child_number, child: born }) = &mut self.thread(id).after else {
@@ -55,47 +54,35 @@ impl Engine {
             // An address that is wrong was wrong for the kernel too.
             let _ = Memory(whose).write(address, &number.to_le_bytes());
         }
-        let process = if thread { of } else { ProcessId(self.births) };
+        let process = if thread { of } else { ProcessId(new.0) };
         if !thread {
-            let parent = &self.processes[&of];
+            let parent = &self.tasks.processes[&of];
             self.watchdog.watch(child, node, &parent.program);
             let born = parent.child(of, child, number, self.nodes[node.0].clock.since_start());
-            self.processes.insert(process, born);
+            self.tasks.processes.insert(process, born);
         }
-        self.threads.insert(new, Thread::new(child, number, process, node, entry));
-        self.tids.insert(child, new);
-        self.runnable.insert(new);
+        self.tasks.insert_thread(new, Thread::new(child, number, process, node, entry));
+        self.run_queue.insert(new);
         self.check_threads(node, process)?;
         Ok(process)
-    }
-
-    /// Whether a thread ends since another of its process, whose turn it is, becomes another program.
-    pub(crate) fn ends_others(&self, id: ThreadId, ended: ThreadId) -> bool {
-        let thread = &self.threads[&id];
-        let execs = [libc::SYS_execve, libc::SYS_execveat].contains(&(thread.entry.orig_rax as i64));
-        execs && id != ended && self.threads[&ended].process == thread.process
     }
 
     /// A thread that becomes another program gets the number of its process, and the first thread is gone.
     pub(crate) fn take_over(&mut self, id: ThreadId, first: ThreadId) {
         let Some(Thread { tid, number, .. }) = self.bury(first) else { return };
-        let thread = self.thread(id);
-        let before = std::mem::replace(&mut thread.tid, tid);
-        thread.number = number;
-        self.tids.remove(&before);
-        self.tids.insert(tid, id);
+        self.tasks.renumber_thread(id, tid, number);
     }
 
     fn starts_program(&mut self, id: ThreadId) -> Result<(), Error> {
-        let Thread { tid, process, .. } = self.threads[&id];
-        let known = self.processes.get_mut(&process).expect("a live thread has a live process");
+        let Thread { tid, process, .. } = self.tasks.threads[&id];
+        let known = self.tasks.processes.get_mut(&process).expect("a live thread has a live process");
         known.descriptors.clear();
         known.sites = Sites::default();
         known.name = OnceCell::new();
         known.spins.clear();
         known.timers.retain(|number, _| !(0..crate::engine::timers::DESCRIPTORS).contains(number));
         if let Ok(program) = fs::read_link(format!("/proc/{tid}/exe")) {
-            self.sources.insert(program.clone());
+            self.host_files.record_read(&program);
             known.program = program.file_name().unwrap_or_default().to_string_lossy().into_owned();
         }
         let thread = self.thread(id);
@@ -114,17 +101,14 @@ impl Engine {
 
     /// Whoever lent its memory to this process goes on.
     fn give_back(&mut self, process: ProcessId) {
-        let lenders =
-            self.threads.iter().filter(|(_, thread)| matches!(thread.wait, Some(Wait::Borrower(to)) if to == process));
+        let lenders = self
+            .tasks
+            .threads
+            .iter()
+            .filter(|(_, thread)| matches!(thread.wait, Some(Wait::Borrower(to)) if to == process));
         for id in lenders.map(|(&id, _)| id).collect::<Vec<_>>() {
             self.wake(id, Next::Resume);
         }
-    }
-
-    /// Whether this is the first thread of its process, and others live.
-    pub(crate) fn is_first_of_several(&self, call: &Call) -> bool {
-        let others = self.threads.values().filter(|thread| thread.process == call.process).count() > 1;
-        self.processes[&call.process].pid == call.tid && others
     }
 
     /// The first thread of a process calls `exit`, and others go on: the kernel tells its end only with theirs.
@@ -135,7 +119,7 @@ impl Engine {
         while fs::read_to_string(format!("/proc/{}/stat", call.tid)).is_ok_and(|state| !ended(&state)) {
             std::thread::yield_now();
         }
-        self.runnable.remove(&call.thread);
+        self.run_queue.remove(call.thread);
         Ok(())
     }
 
@@ -143,14 +127,15 @@ impl Engine {
     pub(crate) fn ended(&mut self, id: ThreadId, exit: Exit) -> Result<(), Error> {
         let Some(thread) = self.bury(id) else { return Ok(()) };
         let rest: Vec<(ThreadId, Pid)> = self
+            .tasks
             .threads
             .iter()
             .filter(|(_, other)| other.process == thread.process)
             .map(|(&id, other)| (id, other.tid))
             .collect();
-        let leader = self.processes[&thread.process].pid;
+        let leader = self.tasks.processes[&thread.process].pid;
         if thread.exited_alone()
-            && rest.iter().any(|&(id, _)| self.threads[&id].wait.is_some() || self.runnable.contains(&id))
+            && rest.iter().any(|&(id, _)| self.tasks.threads[&id].wait.is_some() || self.run_queue.contains(id))
         {
             self.wake_joiners(thread.process);
             return Ok(());
@@ -169,17 +154,17 @@ impl Engine {
 
     fn process_ended(&mut self, id: ProcessId, exit: Exit) {
         self.release_event_files(id, |_| true);
-        let Some(process) = self.processes.remove(&id) else { return };
+        let Some(process) = self.tasks.processes.remove(&id) else { return };
         self.watchdog.forget(process.pid);
         let node = &mut self.nodes[process.node.0];
         node.old_numbers.insert(process.pid.as_raw(), process.number);
         node.may_be_ready = true;
-        self.owners.remove(&id);
+        self.signals.remove_io_owner(id);
         self.give_back(id);
         self.leave_children(id, &process);
         // Who ignores the signal has no zombies.
         if let Some(parent) = process.parent
-            && let Some(known) = self.processes.get_mut(&parent)
+            && let Some(known) = self.tasks.processes.get_mut(&parent)
         {
             if Signals::of(known.pid).is_some_and(|signals| !signals.ignores(libc::SIGCHLD)) {
                 let used = process.used + process.used_by_children;
@@ -187,7 +172,7 @@ impl Engine {
                 known.ended_children.insert(process.number, ended);
             }
             self.wake_waiting_parent(parent);
-            self.signalled.insert(parent);
+            self.signals.mark(parent);
         }
         if self.nodes[process.node.0].main == Some(id) {
             self.main_ended(&process, exit);
@@ -197,14 +182,14 @@ impl Engine {
     /// Its children get another parent, and so do those that it did not wait for.
     fn leave_children(&mut self, id: ProcessId, process: &Process) {
         let mut heir = process.parent;
-        while let Some(next) = heir.filter(|next| !self.processes[next].adopts) {
-            heir = self.processes[&next].parent;
+        while let Some(next) = heir.filter(|next| !self.tasks.processes[next].adopts) {
+            heir = self.tasks.processes[&next].parent;
         }
-        for orphan in self.processes.values_mut().filter(|child| child.parent == Some(id)) {
+        for orphan in self.tasks.processes.values_mut().filter(|child| child.parent == Some(id)) {
             orphan.parent = heir;
         }
         if let Some(heir) = heir {
-            let known = self.processes.get_mut(&heir).expect("the entry was looked up above");
+            let known = self.tasks.processes.get_mut(&heir).expect("the entry was looked up above");
             known.ended_children.extend(process.ended_children.clone());
             self.wake_waiting_parent(heir);
         }
@@ -214,7 +199,7 @@ impl Engine {
     fn main_ended(&mut self, process: &Process, exit: Exit) {
         let left =
             |other: &Process| other.node == process.node && other.parent.is_none() && other.session != process.session;
-        let daemon = self.processes.iter().find(|(_, other)| left(other)).map(|(&id, _)| id);
+        let daemon = self.tasks.processes.iter().find(|(_, other)| left(other)).map(|(&id, _)| id);
         let node = &mut self.nodes[process.node.0];
         node.main = daemon.filter(|_| exit == Exit::Code(0));
         if node.main.is_some() {
@@ -230,13 +215,19 @@ impl Engine {
 
     /// Kills all that runs on a node.
     pub(crate) fn kill_all(&mut self, of: impl Fn(&Process) -> bool) -> Result<(), Error> {
-        let doomed: Vec<(ProcessId, Pid)> =
-            self.processes.iter().filter(|(_, process)| of(process)).map(|(&id, process)| (id, process.pid)).collect();
+        let doomed: Vec<(ProcessId, Pid)> = self
+            .tasks
+            .processes
+            .iter()
+            .filter(|(_, process)| of(process))
+            .map(|(&id, process)| (id, process.pid))
+            .collect();
         for &(_, pid) in &doomed {
             sys::signal(pid, libc::SIGKILL);
         }
         for (id, leader) in doomed {
             let threads: Vec<(ThreadId, Pid)> = self
+                .tasks
                 .threads
                 .iter()
                 .filter(|(_, thread)| thread.process == id)

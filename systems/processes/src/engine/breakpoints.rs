@@ -12,7 +12,7 @@ use crate::engine::instructions::{BEFORE_BYTES, ends_with_call_or_function};
 use crate::engine::memory::Memory;
 use crate::engine::processor::{BREAKPOINT, Registers};
 use crate::engine::start::poke;
-use crate::engine::tasks::{ProcessId, ThreadId, Wait};
+use crate::engine::tasks::{ProcessId, ThreadId};
 use crate::engine::turn::survives;
 use crate::error::Error;
 
@@ -20,16 +20,9 @@ use crate::error::Error;
 pub(crate) type Breakpoints = BTreeMap<(ProcessId, u64), u8>;
 
 impl Engine {
-    /// Whose memory a process runs in: its own, or after `vfork` that of its parent.
-    pub(crate) fn owner_of_memory(&self, process: ProcessId) -> ProcessId {
-        let lender =
-            self.threads.values().find(|thread| matches!(thread.wait, Some(Wait::Borrower(to)) if to == process));
-        lender.map_or(process, |thread| thread.process)
-    }
-
     /// Sets one where a function seems to begin or to go on after a call, if the code agrees.
     pub(crate) fn try_breakpoint(&mut self, process: ProcessId, tid: Pid, address: u64) -> Result<(), Error> {
-        let (owner, from) = (self.owner_of_memory(process), address.saturating_sub(BEFORE_BYTES as u64));
+        let (owner, from) = (self.tasks.memory_owner(process), address.saturating_sub(BEFORE_BYTES as u64));
         let Ok(mut code) = Memory(tid).read::<BEFORE_BYTES>(from) else { return Ok(()) };
         for (&(_, place), &before) in self.breakpoints.range((owner, from)..(owner, address)) {
             code[(place - from) as usize] = before;
@@ -39,7 +32,7 @@ impl Engine {
 
     /// An instruction has to begin there.
     pub(crate) fn set_breakpoint(&mut self, process: ProcessId, tid: Pid, address: u64) -> Result<(), Error> {
-        let process = self.owner_of_memory(process);
+        let process = self.tasks.memory_owner(process);
         if self.breakpoints.contains_key(&(process, address)) {
             return Ok(());
         }
@@ -55,19 +48,19 @@ impl Engine {
 
     /// Whether one has trapped the thread. A single step may also end right behind one, by a jump.
     pub(crate) fn is_after_breakpoint(&self, id: ThreadId, registers: &Registers) -> bool {
-        let (process, tid) = (self.threads[&id].process, self.threads[&id].tid);
-        self.breakpoints.contains_key(&(self.owner_of_memory(process), registers.rip.wrapping_sub(1)))
+        let (process, tid) = (self.tasks.threads[&id].process, self.tasks.threads[&id].tid);
+        self.breakpoints.contains_key(&(self.tasks.memory_owner(process), registers.rip.wrapping_sub(1)))
             && ptrace::getsiginfo(tid).is_ok_and(|signal| signal.si_code == libc::SI_KERNEL)
     }
 
     /// If the thread has come to a breakpoint, that is gone, and the thread stands where it was.
     pub(crate) fn meets_breakpoint(&mut self, id: ThreadId, registers: &Registers) -> Result<bool, Error> {
-        let (process, tid) = (self.threads[&id].process, self.threads[&id].tid);
+        let (process, tid) = (self.tasks.threads[&id].process, self.tasks.threads[&id].tid);
         if !self.is_after_breakpoint(id, registers) {
             return Ok(false);
         }
         let address = registers.rip - 1;
-        let known = self.breakpoints.remove(&(self.owner_of_memory(process), address));
+        let known = self.breakpoints.remove(&(self.tasks.memory_owner(process), address));
         let Some(before) = known else { return Ok(false) };
         survives(poke(tid, address, &[before]))?;
         survives(ptrace::setregs(tid, libc::user_regs_struct { rip: address, ..*registers }))?;
@@ -81,7 +74,7 @@ impl Engine {
         for key in gone {
             let Some(before) = self.breakpoints.remove(&key) else { continue };
             // Any thread of the process will do, and all stand.
-            let thread = self.threads.values().find(|thread| thread.process == key.0);
+            let thread = self.tasks.threads.values().find(|thread| thread.process == key.0);
             let Some(tid) = thread.map(|thread| thread.tid) else { continue };
             match poke(tid, key.1, &[before]) {
                 // The code is gone, or the process is.

@@ -40,7 +40,7 @@ impl Engine {
     /// The thread waits here until there is something to tell of a child that it means.
     pub(crate) fn handle_wait(&mut self, call: &Call) -> Result<Action, Fault> {
         let awaited = self.awaited(call)?;
-        let own = &self.processes[&call.process];
+        let own = &self.tasks.processes[&call.process];
         let mut ended = own.ended_children.iter().filter(|(number, child)| awaited.means(**number, child.group));
         if let Some((&number, child)) = ended.next().filter(|_| awaited.options & libc::WEXITED != 0) {
             // The kernel could take another child than the one that was found.
@@ -53,7 +53,7 @@ impl Engine {
             return Ok(Action::Then(exact, After::Follow(waited)));
         }
         let mut lives = false;
-        for (&id, child) in self.processes.iter().filter(|(_, process)| process.parent == Some(call.process)) {
+        for (&id, child) in self.tasks.processes.iter().filter(|(_, process)| process.parent == Some(call.process)) {
             if awaited.means(child.number, child.group) {
                 lives = true;
                 let wanted = |news: &News| match news.code {
@@ -97,7 +97,7 @@ impl Engine {
 
     /// A child was stopped or goes on.
     fn tell_news(&mut self, call: &Call, child: ProcessId, news: News, options: i32) -> Result<Action, Fault> {
-        let known = self.processes.get_mut(&child).expect("the child was looked up above");
+        let known = self.tasks.processes.get_mut(&child).expect("the child was looked up above");
         if options & libc::WNOWAIT == 0 {
             known.news = None;
         }
@@ -120,7 +120,7 @@ impl Engine {
     pub(crate) fn wake_waiting_parent(&mut self, parent: ProcessId) {
         let waits = |thread: &Thread| thread.process == parent && matches!(thread.wait, Some(Wait::Child));
         let waiting: Vec<ThreadId> =
-            self.threads.iter().filter(|(_, thread)| waits(thread)).map(|(&id, _)| id).collect();
+            self.tasks.threads.iter().filter(|(_, thread)| waits(thread)).map(|(&id, _)| id).collect();
         for id in waiting {
             self.wake(id, Next::HandleAgain);
         }
@@ -133,7 +133,7 @@ fn waited(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, Fault> {
         return Ok(result);
     }
     let waitid = call.number == S::waitid;
-    let number = engine.threads[&call.thread].reaps;
+    let number = engine.tasks.threads[&call.thread].reaps;
     let children = &mut engine.process(call).ended_children;
     let Some(&child) = children.get(&number) else { return Ok(result) };
     if !waitid || call.int(3) & libc::WNOWAIT == 0 {

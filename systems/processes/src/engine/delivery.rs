@@ -90,8 +90,8 @@ pub(crate) fn bit(signal: i32) -> u64 {
 impl Engine {
     /// Finds who takes the signals that were sent since the last turn. They run first.
     pub(crate) fn deliver_signals(&mut self) {
-        for process in std::mem::take(&mut self.signalled) {
-            if self.processes.contains_key(&process) {
+        for process in self.signals.take_marked() {
+            if self.tasks.processes.contains_key(&process) {
                 self.find_takers(process);
                 self.ring_signal_descriptors(process);
             }
@@ -100,10 +100,10 @@ impl Engine {
 
     fn find_takers(&mut self, process: ProcessId) {
         let threads: Vec<ThreadId> =
-            self.threads.iter().filter(|(_, thread)| thread.process == process).map(|(&id, _)| id).collect();
+            self.tasks.threads.iter().filter(|(_, thread)| thread.process == process).map(|(&id, _)| id).collect();
         let (mut found, mut pending) = (0, 0);
         for id in threads {
-            let thread = &self.threads[&id];
+            let thread = &self.tasks.threads[&id];
             let Some(signals) = Signals::of(thread.tid) else { continue };
             pending |= signals.pending();
             let open = thread.awaited | signals.acting() & !thread.mask.unwrap_or(signals.blocked);
@@ -111,10 +111,10 @@ impl Engine {
             if takes != 0 {
                 found |= takes;
                 self.interrupt(id, takes);
-                self.first.push_back(id);
+                self.run_queue.prioritize(id);
             }
         }
-        self.processes.entry(process).and_modify(|process| process.has_pending_signal = pending != 0);
+        self.tasks.processes.entry(process).and_modify(|process| process.has_pending_signal = pending != 0);
     }
 
     /// Ends the wait of a thread that takes these signals.
@@ -145,14 +145,14 @@ impl Engine {
 
     /// Tells a sleeper that is interrupted how long it would have slept on.
     fn tell_rest(&self, id: ThreadId) {
-        let Thread { tid, deadline, entry, .. } = &self.threads[&id];
+        let Thread { tid, deadline, entry, .. } = &self.tasks.threads[&id];
         let (number, args) = processor::call(entry);
         let address = match S::new(number as usize) {
             Some(S::nanosleep) => args[1],
             Some(S::clock_nanosleep) if args[1] & libc::TIMER_ABSTIME as u64 == 0 => args[3],
             _ => 0,
         };
-        let rest = deadline.unwrap_or_default().saturating_sub(self.now);
+        let rest = deadline.unwrap_or_default().saturating_sub(self.time.now());
         if address != 0 {
             // A program that gave a wrong address finds nothing there.
             let _ = Memory(*tid).write_timespec(address, rest);

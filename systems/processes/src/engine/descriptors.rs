@@ -5,16 +5,14 @@
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::io::IoSliceMut;
 use std::ops::{Deref, DerefMut};
-use std::os::fd::{AsRawFd, OwnedFd};
+use std::os::fd::OwnedFd;
 use std::os::unix::fs::{FileTypeExt, MetadataExt};
 use std::rc::Rc;
 
 use nix::errno::Errno;
 use nix::fcntl::{FcntlArg, fcntl};
 use nix::libc;
-use nix::sys::socket::{ControlMessageOwned, MsgFlags, recvmsg};
 use nix::unistd::{Pid, Whence, lseek};
 
 use crate::engine::Engine;
@@ -148,17 +146,7 @@ impl Engine {
         if sent < 0 {
             return Err(Errno::from_raw(-sent as i32).into());
         }
-        let mut byte = [0];
-        let mut bytes = [IoSliceMut::new(&mut byte)];
-        let mut space = nix::cmsg_space!(i32);
-        let flags = MsgFlags::MSG_DONTWAIT | MsgFlags::MSG_CMSG_CLOEXEC;
-        let received = recvmsg::<()>(self.line.0.as_raw_fd(), &mut bytes, Some(&mut space), flags)
-            .map_err(Error::system("receiving a file descriptor from a program"))?;
-        let rights = received.cmsgs().map_err(Error::system("receiving a file descriptor from a program"))?.next();
-        match rights {
-            Some(ControlMessageOwned::ScmRights(copies)) if copies.len() == 1 => Ok(sys::own(copies[0])),
-            _ => Err(Errno::EMFILE.into()),
-        }
+        self.descriptor_channel.receive()?.ok_or_else(|| Errno::EMFILE.into())
     }
 
     /// Makes the thread, which stands at the entry of a system call, do another one first.

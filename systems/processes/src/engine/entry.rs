@@ -14,7 +14,7 @@ use crate::error::Error;
 impl Engine {
     /// The thread calls the system. Says whether it goes on.
     pub(super) fn called(&mut self, id: ThreadId) -> Result<bool, Error> {
-        let Some(entry) = registers(self.threads[&id].tid)? else { return Ok(true) };
+        let Some(entry) = registers(self.tasks.threads[&id].tid)? else { return Ok(true) };
         self.calls(id, entry)
     }
 
@@ -27,13 +27,13 @@ impl Engine {
             return Ok(true);
         }
         let call = self.call(id, entry)?;
-        let now = self.now;
+        let now = self.time.now();
         let node = self.node(&call);
         node.calls += 1;
         let calls = node.calls;
         let (shown, passed) = self.passed(call.node);
         if calls > CALLS_AT_ONCE || passed >= MOMENT {
-            self.count_used(call.process, id, MOMENT.saturating_sub(passed));
+            self.tasks.charge_cpu_time(call.process, id, MOMENT.saturating_sub(passed));
             let next = shown.max(now + MOMENT);
             self.hold(id, Wait::HeldBack, Some(next));
             return Ok(false);
@@ -45,7 +45,7 @@ impl Engine {
         if !self.sockets.broken.is_empty() {
             self.break_accepted(&call)?;
         }
-        if call.number == S::exit && self.is_first_of_several(&call) {
+        if call.number == S::exit && self.tasks.is_leader_with_siblings(&call) {
             return self.leader_leaves(&call).map(|()| false);
         }
         self.may_touch_loopback(&call);
@@ -94,7 +94,7 @@ impl Engine {
     }
 
     pub(crate) fn call(&self, id: ThreadId, entry: Registers) -> Result<Call, Error> {
-        let thread = &self.threads[&id];
+        let thread = &self.tasks.threads[&id];
         let (number, args) = processor::call(&entry);
         let Some(number) = S::new(number as usize) else {
             let (node, program) = self.names(thread.process);

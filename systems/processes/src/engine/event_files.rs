@@ -49,8 +49,8 @@ impl Engine {
         }
         let id = self.descriptor(call, number).ok()?.event_id?;
         // Each process has its own home for an inherited signalfd.
-        let own = (&call.process, &self.processes[&call.process]);
-        std::iter::once(own).chain(&self.processes).find_map(|(&home, process)| {
+        let own = (&call.process, &self.tasks.processes[&call.process]);
+        std::iter::once(own).chain(&self.tasks.processes).find_map(|(&home, process)| {
             let (&number, file) = process.event_files.iter().find(|(_, file)| file.id == Some(id))?;
             Some((home, number, file.clone()))
         })
@@ -58,13 +58,14 @@ impl Engine {
 
     /// Moves or drops the event files whose home descriptors in `process` are being closed.
     pub(crate) fn release_event_files(&mut self, process: ProcessId, is_closed: impl Fn(i32) -> bool) {
-        let Some(known) = self.processes.get_mut(&process) else { return };
+        let Some(known) = self.tasks.processes.get_mut(&process) else { return };
         let node = known.node;
         let closed: Vec<_> = known.event_files.extract_if(.., |&number, _| is_closed(number)).collect();
         let timers: Vec<_> = closed.iter().map(|(number, _)| known.timers.remove(&(DESCRIPTORS + number))).collect();
         for ((_, file), timer) in closed.into_iter().zip(timers) {
             let may_inherit = |other: ProcessId| other == process || timer.is_some();
-            let mut heirs = self.processes.iter_mut().filter(|(id, other)| other.node == node && may_inherit(**id));
+            let mut heirs =
+                self.tasks.processes.iter_mut().filter(|(id, other)| other.node == node && may_inherit(**id));
             let heir = heirs.find_map(|(&id, other)| {
                 let duplicates = find_duplicates(other.pid, file.id?);
                 Some((duplicates.into_iter().filter(|&number| id != process || !is_closed(number)).min()?, other))
@@ -78,7 +79,7 @@ impl Engine {
 
     /// Releases the event files that `execve` has closed.
     pub(crate) fn release_event_files_after_exec(&mut self, process: ProcessId) {
-        let pid = self.processes[&process].pid;
+        let pid = self.tasks.processes[&process].pid;
         self.release_event_files(process, |number| read_fdinfo(pid, number).is_err());
     }
 }

@@ -8,8 +8,7 @@ impl Engine {
     /// Kills all that runs on a node, by SIGKILL. Its files stay as they are, and its connections break.
     pub fn kill(&mut self, node: NodeId) -> Result<(), Error> {
         self.kill_all(|process| process.node == node)?;
-        let exited = |event: &crate::Event| matches!(event, crate::Event::Exited { node: of, .. } if *of == node);
-        self.events.retain(|event| !exited(event));
+        self.events.discard_exits(node);
         Ok(())
     }
 
@@ -22,7 +21,7 @@ impl Engine {
     pub fn resume(&mut self, node: NodeId) {
         self.nodes[node.0].paused = false;
         self.nodes[node.0].may_be_ready = true;
-        self.advance_to(self.now);
+        self.advance_to(self.time.now());
     }
 
     /// Sets a node's wall clock ahead of the true time by so many milliseconds, or behind it.

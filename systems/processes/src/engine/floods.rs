@@ -24,22 +24,34 @@ pub(crate) struct OutputCounters {
     burst_bytes: u64,
 }
 
+impl OutputCounters {
+    /// Adds `bytes` to the size of a node's log and returns the new size.
+    fn add_logged(&mut self, node: NodeId, bytes: u64) -> u64 {
+        let logged = self.log_bytes.entry(node).or_default();
+        *logged = logged.saturating_add(bytes);
+        *logged
+    }
+
+    /// Adds `bytes` to the output produced at the instant `now` and returns the total for that instant.
+    fn add_to_burst(&mut self, now: Duration, bytes: u64) -> u64 {
+        if self.burst_time != now {
+            (self.burst_time, self.burst_bytes) = (now, 0);
+        }
+        self.burst_bytes = self.burst_bytes.saturating_add(bytes);
+        self.burst_bytes
+    }
+}
+
 impl Engine {
     /// Counts bytes that a program is about to write to its node's log.
     pub(crate) fn count_logged(&mut self, call: &Call, bytes: u64) -> Result<(), Error> {
-        let logged = self.output_counters.log_bytes.entry(call.node).or_default();
-        *logged = logged.saturating_add(bytes);
-        if *logged > MAX_LOG_BYTES { Err(self.excess(call.process, log_excess())) } else { Ok(()) }
+        let logged = self.output_counters.add_logged(call.node, bytes);
+        if logged > MAX_LOG_BYTES { Err(self.excess(call.process, log_excess())) } else { Ok(()) }
     }
 
     /// Counts bytes that are about to be copied into an [`Event`](crate::Event).
     pub(crate) fn count_burst(&mut self, call: &Call, bytes: u64) -> Result<(), Error> {
-        let counters = &mut self.output_counters;
-        if counters.burst_time != self.now {
-            (counters.burst_time, counters.burst_bytes) = (self.now, 0);
-        }
-        counters.burst_bytes = counters.burst_bytes.saturating_add(bytes);
-        if counters.burst_bytes <= MAX_BURST_BYTES {
+        if self.output_counters.add_to_burst(self.time.now(), bytes) <= MAX_BURST_BYTES {
             return Ok(());
         }
         let excess = format!("printed or sent more than {} MiB without a pause", MAX_BURST_BYTES >> 20);

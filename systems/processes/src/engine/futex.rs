@@ -72,8 +72,8 @@ impl Engine {
         }
         let wall = operation as i32 & libc::FUTEX_CLOCK_REALTIME != 0;
         let deadline = self.futex_deadline(call, absolute.then_some(wall))?;
-        self.waited += 1;
-        Ok(Action::Wait(Wait::Futex { address, shared, bits, seen, place: self.waited }, deadline))
+        let place = self.wait_queues.next_futex_ticket();
+        Ok(Action::Wait(Wait::Futex { address, shared, bits, seen, place }, deadline))
     }
 
     /// Until when a thread waits for a futex: for a while, or until the wall clock or the monotonic one shows a time.
@@ -89,13 +89,13 @@ impl Engine {
 
     /// Those who wait there, in the order in which they began to.
     pub(crate) fn waiters(&self, at: Place, mask: u32) -> Vec<ThreadId> {
-        let node = self.processes[&at.process].node;
+        let node = self.tasks.processes[&at.process].node;
         // Another process may have shared memory at another address.
         let (from, to) = if at.shared { (0, u64::MAX) } else { (at.address, at.address) };
         let waiting: Vec<(u64, ThreadId, Place)> = self
-            .futexes
-            .range((from, ThreadId(0))..=(to, ThreadId(u64::MAX)))
-            .filter_map(|&(_, id)| Some((id, self.threads.get(&id).filter(|thread| thread.node == node)?)))
+            .wait_queues
+            .futex_waiters(from, to)
+            .filter_map(|id| Some((id, self.tasks.threads.get(&id).filter(|thread| thread.node == node)?)))
             .filter_map(|(id, thread)| match thread.wait {
                 Some(Wait::Futex { address, bits, place, shared, .. }) if bits & mask != 0 => {
                     Some((place, id, Place { process: thread.process, address, shared }))
@@ -106,7 +106,9 @@ impl Engine {
         let mut found: Vec<(u64, ThreadId)> = Vec::new();
         for (place, id, other) in waiting {
             let meets = other.process == at.process && other.address == at.address
-                || other.shared && at.shared && self.is_same_word(at, Memory(self.threads[&id].tid), other.address);
+                || other.shared
+                    && at.shared
+                    && self.is_same_word(at, Memory(self.tasks.threads[&id].tid), other.address);
             if meets {
                 found.push((place, id));
             }
@@ -125,7 +127,7 @@ impl Engine {
             return false;
         }
         // The main thread may have exited, and then its memory cannot be read.
-        let mut threads = self.threads.values().filter(|thread| thread.process == at.process);
+        let mut threads = self.tasks.threads.values().filter(|thread| thread.process == at.process);
         let own = threads.find_map(|thread| Some((Memory(thread.tid), Memory(thread.tid).half(at.address).ok()?)));
         let Some((own, value)) = own.filter(|&(_, value)| memory.half(address) == Ok(value)) else { return false };
         let mirrors = |(writer, written): (Memory, u64), (reader, read): (Memory, u64)| {
@@ -153,8 +155,7 @@ impl Engine {
                 // The waiter may have mapped the memory at another address than the caller.
                 let to = address.wrapping_add(to.wrapping_sub(from));
                 let before = std::mem::replace(address, to);
-                self.futexes.remove(&(before, id));
-                self.futexes.insert((to, id));
+                self.wait_queues.requeue_futex(id, before, to);
                 moved += 1;
             }
         }
@@ -196,7 +197,7 @@ impl Engine {
     /// A thread that ends clears a number for which others wait.
     pub(crate) fn wake_joiners(&mut self, process: ProcessId) {
         let mut joiners = Vec::new();
-        for (&id, thread) in self.threads.iter().filter(|(_, thread)| thread.process == process) {
+        for (&id, thread) in self.tasks.threads.iter().filter(|(_, thread)| thread.process == process) {
             if let Some(Wait::Futex { address, seen, .. }) = thread.wait
                 && Memory(thread.tid).half(address).is_ok_and(|now| now != seen)
             {

@@ -2,14 +2,12 @@
 
 use nix::errno::Errno;
 use nix::libc;
-use nix::unistd::Pid;
 use std::cell::OnceCell;
 use syscalls::Sysno as S;
 
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call, Fault};
 use crate::engine::tasks::{After, Process, ProcessId};
-use crate::program::NodeId;
 
 /// The user and the group that all programs seem to run as, whoever runs them: some refuse to be root, and some tell who they are.
 pub(crate) const USER: u32 = 1000;
@@ -53,8 +51,8 @@ impl Engine {
         self.check_scheduling_target(call)?;
         let answer = match call.number {
             S::getpid => number,
-            S::gettid => self.threads[&call.thread].number,
-            S::getppid => parent.map_or(1, |parent| self.processes[&parent].number),
+            S::gettid => self.tasks.threads[&call.thread].number,
+            S::getppid => parent.map_or(1, |parent| self.tasks.processes[&parent].number),
             S::getpgrp => group,
             S::getpgid => self.process_of(call, first as i32)?.group,
             S::getsid => self.process_of(call, first as i32)?.session,
@@ -86,9 +84,9 @@ impl Engine {
             }
             S::pidfd_open if call.int(0) <= 0 => return Err(Errno::EINVAL.into()),
             S::pidfd_open => {
-                let whose = self.known_process(call.node, first as i32);
+                let whose = self.tasks.find_process(call.node, first as i32);
                 let child = self.process(call).ended_children.get(&(first as i32)).map(|child| child.pid);
-                let pid = child.map_or_else(|| whose.map(|id| self.processes[&id].pid), Ok)?;
+                let pid = child.map_or_else(|| whose.map(|id| self.tasks.processes[&id].pid), Ok)?;
                 return Ok(Action::Then(call.with(|args| args[0] = pid.as_raw() as u64), After::Restore));
             }
             S::set_tid_address => return Ok(Action::Then(call.entry, After::Follow(own_number))),
@@ -127,8 +125,8 @@ impl Engine {
             ..0 => Err(if_negative),
             // The caller, or init, which is the parent of every orphan.
             0 | 1 => Ok(()),
-            tid if self.is_zombie(call.node, tid) => Ok(()),
-            tid => self.real_thread(call.node, tid).map(drop),
+            tid if self.tasks.is_zombie(call.node, tid) => Ok(()),
+            tid => self.tasks.host_tid(call.node, tid).map(drop),
         }
     }
 
@@ -137,7 +135,7 @@ impl Engine {
         let of_process = u64::from(matches!(call.number, S::ioprio_get | S::ioprio_set));
         let whose = match call.args {
             [kind, number, ..] if kind == of_process && number != 0 => {
-                self.real_thread(call.node, number as i32)?.as_raw() as u64
+                self.tasks.host_tid(call.node, number as i32)?.as_raw() as u64
             }
             _ => 0,
         };
@@ -146,13 +144,13 @@ impl Engine {
 
     /// The process with this number on the caller's node, or the caller's own if it is 0.
     fn process_of(&self, call: &Call, number: i32) -> Result<&Process, Errno> {
-        let id = if number == 0 { call.process } else { self.known_process(call.node, number)? };
-        Ok(&self.processes[&id])
+        let id = if number == 0 { call.process } else { self.tasks.find_process(call.node, number)? };
+        Ok(&self.tasks.processes[&id])
     }
 
     fn begin_session(&mut self, call: &Call) -> Result<i32, Errno> {
         let number = self.process(call).number;
-        if self.processes.values().any(|process| process.node == call.node && process.group == number) {
+        if self.tasks.processes.values().any(|process| process.node == call.node && process.group == number) {
             return Err(Errno::EPERM);
         }
         let process = self.process(call);
@@ -172,32 +170,24 @@ impl Engine {
             |process: &Process| process.node == call.node && process.group == group && process.session == session;
         if session == number
             || session != self.process(call).session
-            || group != number && !self.processes.values().any(exists)
+            || group != number && !self.tasks.processes.values().any(exists)
         {
             return Err(Errno::EPERM);
         }
-        let id = self.known_process(call.node, number)?;
-        self.processes.get_mut(&id).expect("the entry was looked up above").group = group;
+        let id = self.tasks.find_process(call.node, number)?;
+        self.tasks.processes.get_mut(&id).expect("the entry was looked up above").group = group;
         Ok(0)
-    }
-
-    /// The thread that programs of a node know by this number.
-    pub(crate) fn real_thread(&self, node: NodeId, number: i32) -> Result<Pid, Errno> {
-        self.node_threads(node)
-            .find(|(_, thread)| thread.number == number)
-            .map(|(_, thread)| thread.tid)
-            .ok_or(Errno::ESRCH)
     }
 
     /// The names of a process's node and program, for errors.
     pub(crate) fn names(&self, process: ProcessId) -> (String, String) {
-        let process = &self.processes[&process];
+        let process = &self.tasks.processes[&process];
         (self.nodes[process.node.0].machine.name.clone(), process.program.clone())
     }
 }
 
 fn own_number(engine: &mut Engine, call: &Call, _: i64) -> Result<i64, Fault> {
-    Ok(i64::from(engine.threads.get(&call.thread).ok_or(Errno::ESRCH)?.number))
+    Ok(i64::from(engine.tasks.threads.get(&call.thread).ok_or(Errno::ESRCH)?.number))
 }
 
 fn born(call: &Call, flags: u64, parent_number: u64, child_number: u64) -> Action {

@@ -160,7 +160,7 @@ impl Engine {
     /// not notice: a kernel may do the same.
     pub fn interleave(&mut self, node: NodeId, draw: Option<u64>) -> Result<(), Error> {
         let of_node: Vec<_> =
-            self.processes.iter().filter(|(_, process)| process.node == node).map(|(&id, _)| id).collect();
+            self.tasks.processes.iter().filter(|(_, process)| process.node == node).map(|(&id, _)| id).collect();
         self.remove_breakpoints(|process| of_node.contains(&process))?;
         self.restore_sites(node)?;
         self.nodes[node.0].interleaving = draw.map(|draw| Interleaving::new(draw, node));
@@ -174,12 +174,12 @@ impl Engine {
 
     /// The thread that runs in the place of the one whose turn it is.
     pub(crate) fn instead_of_turn(&mut self, turn: ThreadId) -> Result<ThreadId, Error> {
-        let node = self.threads[&turn].node;
+        let node = self.tasks.threads[&turn].node;
         if self.nodes[node.0].interleaving.is_none() {
             return Ok(turn);
         }
         let able: Vec<ThreadId> =
-            self.runnable.iter().copied().filter(|&id| self.threads[&id].node == node && self.may_run(id)).collect();
+            self.run_queue.iter().filter(|&id| self.tasks.threads[&id].node == node && self.may_run(id)).collect();
         let mut begin = Vec::new();
         let Some(interleaving) = &mut self.nodes[node.0].interleaving else { return Ok(turn) };
         for &id in &able {
@@ -198,7 +198,7 @@ impl Engine {
 
     /// Many threads do all their work without a system call.
     fn follow_from_beginning(&mut self, id: ThreadId) -> Result<(), Error> {
-        let (tid, process) = (self.threads[&id].tid, self.threads[&id].process);
+        let (tid, process) = (self.tasks.threads[&id].tid, self.tasks.threads[&id].process);
         let Ok(registers) = ptrace::getregs(tid) else { return Ok(()) };
         match ProgramCode::of(tid).beginning(tid, &registers) {
             Some(beginning) => self.try_breakpoint(process, tid, beginning),
@@ -208,7 +208,7 @@ impl Engine {
 
     /// A thread waits for others by a loop: they must run before it does.
     pub(crate) fn lets_others_run(&mut self, id: ThreadId) {
-        let node = self.threads[&id].node;
+        let node = self.tasks.threads[&id].node;
         if let Some(interleaving) = &mut self.nodes[node.0].interleaving {
             interleaving.lower(id);
         }
@@ -228,7 +228,7 @@ impl Engine {
                 Ok(true)
             }
             Some(Change::Hold) => {
-                let deadline = self.now + interleaving.time();
+                let deadline = self.time.now() + interleaving.time();
                 self.hold(call.thread, Wait::HeldBack, Some(deadline));
                 Ok(true)
             }
@@ -247,13 +247,13 @@ impl Engine {
 
     /// Whether a thread goes on by single instructions.
     pub(crate) fn is_followed(&self, id: ThreadId) -> bool {
-        let interleaving = self.nodes[self.threads[&id].node.0].interleaving.as_ref();
+        let interleaving = self.nodes[self.tasks.threads[&id].node.0].interleaving.as_ref();
         interleaving.is_some_and(|interleaving| interleaving.followed.contains_key(&id))
     }
 
     /// A thread was trapped. Says whether it goes on; `None` if the trap is the program's own.
     pub(crate) fn trapped(&mut self, id: ThreadId) -> Result<Option<bool>, Error> {
-        let (node, tid) = (self.threads[&id].node, self.threads[&id].tid);
+        let (node, tid) = (self.tasks.threads[&id].node, self.tasks.threads[&id].tid);
         if self.nodes[node.0].interleaving.is_none() {
             return Ok(None);
         }
@@ -271,9 +271,9 @@ impl Engine {
         if !interleaving.has_stepped(id) {
             return Ok(Some(true));
         }
-        let deadline = self.now + interleaving.time();
+        let deadline = self.time.now() + interleaving.time();
         // Who comes by meanwhile is followed from here: two that are in the middle of the same are what shows a race.
-        self.set_breakpoint(self.threads[&id].process, tid, registers.rip)?;
+        self.set_breakpoint(self.tasks.threads[&id].process, tid, registers.rip)?;
         self.hold(id, Wait::Retry, Some(deadline));
         Ok(Some(false))
     }
@@ -281,7 +281,8 @@ impl Engine {
     /// A followed thread has called a function of a library, which may be that of a lock: it is followed again when that returns. Says
     /// whether it goes on now.
     fn leave_to_library(&mut self, id: ThreadId, registers: &Registers, code: &ProgramCode) -> Result<bool, Error> {
-        let (node, tid, process) = (self.threads[&id].node, self.threads[&id].tid, self.threads[&id].process);
+        let (node, tid, process) =
+            (self.tasks.threads[&id].node, self.tasks.threads[&id].tid, self.tasks.threads[&id].process);
         if let Some(&address) = code.returns(tid, registers.rsp).first() {
             self.try_breakpoint(process, tid, address)?;
         }
@@ -290,7 +291,7 @@ impl Engine {
         if interleaving.below(2) > 0 {
             return Ok(true);
         }
-        let deadline = self.now + interleaving.time();
+        let deadline = self.time.now() + interleaving.time();
         self.hold(id, Wait::Retry, Some(deadline));
         Ok(false)
     }

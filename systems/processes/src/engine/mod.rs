@@ -1,5 +1,22 @@
 //! The engine: nodes, what runs on them, and the time.
 //!
+//! [`Engine`] consists of subsystems that own their state. Code that needs several subsystems, such as a system call
+//! handler, is a method of `Engine`.
+//!
+//! | Subsystem | State |
+//! |---|---|
+//! | [`Timeline`] | Virtual time and the simulated date |
+//! | [`Node`] | One machine's clock, file system, disk and random number generator |
+//! | [`TaskTable`] | Traced processes and threads |
+//! | [`RunQueue`], [`WaitQueues`] | Runnable threads and blocked threads |
+//! | [`SignalQueues`] | Signals that still have to be assigned to a thread or sent again |
+//! | [`Sockets`] | The network: sockets, connections and loopback traffic |
+//! | [`DescriptorChannel`] | The socket on which programs pass file descriptors to the engine |
+//! | [`HostFiles`] | The host files that programs have read, and the replacements for host files |
+//! | [`Breakpoints`], [`Vdso`] | Patches to the code of programs |
+//! | [`EventLog`], [`OutputCounters`] | Unreported events, the run's digest and the output limits |
+//! | [`Watchdog`] | The thread that interrupts or kills programs that exceed their limits |
+//!
 //! | part | file |
 //! |---|---|
 //! | threads in another order, held up at drawn places | `interleave`, `breakpoints`, `program_code`, `instructions` |
@@ -33,17 +50,20 @@ mod connections;
 mod counter;
 mod counts;
 mod delivery;
+mod descriptor_channel;
 mod descriptors;
 mod direct;
 mod disk;
 mod endless_loops;
 mod entry;
 mod event_files;
+mod event_log;
 mod faults;
 mod files;
 mod filters;
 mod floods;
 mod futex;
+mod host_files;
 mod identity;
 mod instructions;
 mod interleave;
@@ -64,11 +84,13 @@ mod program_code;
 mod random;
 mod reset;
 mod routes;
+mod run_queue;
 mod scheduler;
 mod scripts;
 mod seccomp;
 mod sending;
 mod siginfo;
+mod signal_queues;
 mod signalfd;
 mod signals;
 mod sockets;
@@ -81,45 +103,48 @@ mod system_files;
 mod table;
 mod taint;
 mod talk;
+mod task_table;
 mod tasks;
 mod terminals;
 mod time;
+mod timeline;
 mod timers;
 mod transfer;
 mod turn;
 mod vdso;
 mod vfs;
+mod wait_queues;
 mod watchdog;
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fs;
-use std::hash::{DefaultHasher, Hasher};
 use std::marker::PhantomData;
-use std::os::fd::OwnedFd;
 use std::path::{Path, PathBuf};
-use std::rc::Rc;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
-
-use nix::sys::socket::{AddressFamily, SockFlag, SockType, socketpair};
-use nix::unistd::Pid;
+use std::time::Duration;
 
 use crate::engine::breakpoints::Breakpoints;
 use crate::engine::calls::{Call, Fault};
-use crate::engine::clock::{Clock, WALL_START};
+use crate::engine::clock::Clock;
 use crate::engine::connections::Sockets;
-use crate::engine::files::libraries::Copies;
-use crate::engine::files::open::MadeUp;
+use crate::engine::descriptor_channel::DescriptorChannel;
+use crate::engine::event_log::EventLog;
 use crate::engine::floods::OutputCounters;
+use crate::engine::host_files::HostFiles;
 use crate::engine::node::Node;
 use crate::engine::placement::Placement;
 use crate::engine::routes::Handler;
-use crate::engine::siginfo::Siginfo;
+use crate::engine::run_queue::RunQueue;
+use crate::engine::signal_queues::SignalQueues;
 #[cfg(test)]
 pub(crate) use crate::engine::sys::stop;
+use crate::engine::task_table::TaskTable;
 use crate::engine::tasks::{Process, ProcessId, Thread, ThreadId};
+use crate::engine::timeline::Timeline;
+use crate::engine::vdso::Vdso;
 use crate::engine::vfs::FileSystem;
+use crate::engine::wait_queues::WaitQueues;
 use crate::engine::watchdog::Watchdog;
 use crate::error::Error;
+#[cfg(doc)]
 use crate::event::Event;
 use crate::program::{Bounds, Machine, NodeId};
 
@@ -133,64 +158,39 @@ use crate::program::{Bounds, Machine, NodeId};
 /// children while the engine runs.
 #[derive(Debug)]
 pub struct Engine {
+    // The configuration of the run.
+    /// The seed from which every random choice is derived.
     pub(crate) seed: u64,
+    /// The directory that contains the files of all nodes. The path is canonical, so it can be compared with the
+    /// targets of the links in `/proc`.
     pub(crate) folder: PathBuf,
+    /// The resource limits. A program that exceeds a limit ends the run.
     pub(crate) bounds: Bounds,
-    pub(crate) now: Duration,
-    pub(crate) nodes: Vec<Node>,
-    pub(crate) processes: BTreeMap<ProcessId, Process>,
-    pub(crate) threads: BTreeMap<ThreadId, Thread>,
-    pub(crate) tids: BTreeMap<Pid, ThreadId>,
-    pub(crate) births: u64,
-    /// Threads that stopped before their parent reported them.
-    pub(crate) unborn: BTreeSet<Pid>,
-    pub(crate) runnable: BTreeSet<ThreadId>,
-    pub(crate) last_turn: ThreadId,
-    /// Libraries that programs get a changed copy of.
-    pub(crate) libraries: Copies,
-    pub(crate) breakpoints: Breakpoints,
-    /// The time on its node when that turn began.
-    pub(crate) turn_began: Duration,
-    /// Those that wait for a descriptor.
-    pub(crate) watching: BTreeSet<ThreadId>,
-    /// Those that wait at a futex, by its address: a cluster has hundreds of threads, and most of their calls wake one.
-    pub(crate) futexes: BTreeSet<(u64, ThreadId)>,
-    pub(crate) deadlines: BTreeSet<(Duration, ThreadId)>,
-    /// See [`Engine::timers_set`].
-    pub(crate) timers_set: BTreeMap<Duration, u64>,
-    /// How often a thread has begun to wait for a futex: who came first wakes first.
-    pub(crate) waited: u64,
-    /// Signals were sent to these, and may end somebody's wait.
-    pub(crate) signalled: BTreeSet<ProcessId>,
-    /// Those that get a signal when there is input.
-    pub(crate) owners: BTreeSet<ProcessId>,
-    /// Who takes them runs before others.
-    pub(crate) first: VecDeque<ThreadId>,
-    /// Signals that came while a thread did something for the engine.
-    pub(crate) postponed: Vec<(ThreadId, Siginfo)>,
-    pub(crate) routes: Vec<Option<Handler>>,
-    pub(crate) sockets: Sockets,
-    /// On which programs send copies of their descriptors: the engine's end and theirs.
-    pub(crate) line: (OwnedFd, OwnedFd),
-    /// A descriptor that is always ready.
-    pub(crate) always: Rc<OwnedFd>,
-    pub(crate) clock_functions: Option<BTreeMap<String, u64>>,
     /// Each call of a program stops, which tests compare with.
     pub(crate) always_looks: bool,
-    pub(crate) events: Vec<Event>,
-    pub(crate) output_counters: OutputCounters,
-    /// Of all events that were ever reported, with their times.
-    pub(crate) digest: DefaultHasher,
+    /// The system call handlers, indexed by system call number.
+    routes: Vec<Option<Handler>>,
+
+    // The subsystems. `Engine::drop` kills every program before any field is dropped, so no program outlives the
+    // clock pages, shared memory segments and descriptors that these fields own.
+    time: Timeline,
+    // Indexed by `NodeId`. Nodes are never removed, so every `NodeId` stays valid.
+    pub(crate) nodes: Vec<Node>,
+    pub(crate) tasks: TaskTable,
+    // Both queues contain only threads that are in `tasks`, and no thread is both runnable and waiting.
+    run_queue: RunQueue,
+    wait_queues: WaitQueues,
+    pub(crate) signals: SignalQueues,
+    pub(crate) sockets: Sockets,
+    descriptor_channel: DescriptorChannel,
+    host_files: HostFiles,
+    breakpoints: Breakpoints,
+    vdso: Vdso,
+    events: EventLog,
+    output_counters: OutputCounters,
     pub(crate) watchdog: Watchdog,
+    // Created after `watchdog`, so that the watchdog's thread does not share a CPU with a spinning program.
     _placement: Placement,
-    /// The files that programs find in the place of the machine's.
-    pub(crate) made_up: BTreeMap<PathBuf, MadeUp>,
-    /// The files of this machine that programs have opened.
-    pub(crate) sources: BTreeSet<PathBuf>,
-    /// When the run began in real time, since the epoch.
-    pub(crate) began: Duration,
-    /// When it began by the clocks of its machines.
-    pub(crate) date: Duration,
     /// The kernel ties what is traced to the thread.
     stays: PhantomData<*const ()>,
 }
@@ -200,50 +200,27 @@ impl Engine {
     pub fn new(seed: u64, folder: &Path, bounds: Bounds) -> Result<Engine, Error> {
         sys::raise_descriptor_limit();
         fs::create_dir_all(folder).map_err(Error::system("creating the cluster's directory"))?;
-        let flags = SockFlag::SOCK_CLOEXEC | SockFlag::SOCK_NONBLOCK;
-        let line = socketpair(AddressFamily::Unix, SockType::Datagram, None, flags)
-            .map_err(Error::system("creating a socket pair"))?;
-        let (always, _) = std::io::pipe().map_err(Error::system("creating a pipe"))?;
         Ok(Engine {
             seed,
             folder: folder.canonicalize().map_err(Error::system("creating the cluster's directory"))?,
             bounds,
-            now: Duration::ZERO,
-            nodes: Vec::new(),
-            processes: BTreeMap::new(),
-            threads: BTreeMap::new(),
-            tids: BTreeMap::new(),
-            births: 0,
-            unborn: BTreeSet::new(),
-            runnable: BTreeSet::new(),
-            last_turn: ThreadId(0),
-            libraries: Copies::new(),
-            breakpoints: Breakpoints::new(),
-            turn_began: Duration::ZERO,
-            watching: BTreeSet::new(),
-            futexes: BTreeSet::new(),
-            deadlines: BTreeSet::new(),
-            timers_set: BTreeMap::new(),
-            waited: 0,
-            signalled: BTreeSet::new(),
-            owners: BTreeSet::new(),
-            first: VecDeque::new(),
-            postponed: Vec::new(),
-            routes: crate::engine::routes::by_number(),
-            sockets: Sockets::new()?,
-            line,
-            always: Rc::new(always.into()),
-            clock_functions: None,
             always_looks: false,
-            events: Vec::new(),
+            routes: crate::engine::routes::by_number(),
+            time: Timeline::new(),
+            nodes: Vec::new(),
+            tasks: TaskTable::default(),
+            run_queue: RunQueue::new(),
+            wait_queues: WaitQueues::default(),
+            signals: SignalQueues::default(),
+            descriptor_channel: DescriptorChannel::new()?,
+            sockets: Sockets::new()?,
+            host_files: HostFiles::default(),
+            breakpoints: Breakpoints::new(),
+            vdso: Vdso::default(),
+            events: EventLog::default(),
             output_counters: OutputCounters::default(),
-            digest: DefaultHasher::new(),
             watchdog: Watchdog::new(bounds),
             _placement: Placement::new(),
-            made_up: BTreeMap::new(),
-            sources: BTreeSet::new(),
-            began: SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default(),
-            date: WALL_START,
             stays: PhantomData,
         })
     }
@@ -255,9 +232,9 @@ impl Engine {
         let files =
             FileSystem::new(&self.folder, &machine.name).map_err(Error::system("creating a node's directory"))?;
         let mut random = crate::engine::random::stream(self.seed, node.0, u64::MAX);
-        let clock = Clock::new(&mut random, self.date)?;
+        let clock = Clock::new(&mut random, self.time.date())?;
         let mut made = Node::new(machine, folder, files, clock, random);
-        made.disk.inodes.date = self.date;
+        made.disk.inodes.date = self.time.date();
         self.nodes.push(made);
         Ok(node)
     }
@@ -265,7 +242,7 @@ impl Engine {
     /// Sets what the clocks of all machines show when the run begins, as the time since the epoch; a day in November 2023 if this isn't
     /// called. Call it before the first start: runs are equal if their dates are.
     pub fn set_date(&mut self, since_epoch: Duration) {
-        self.date = since_epoch;
+        self.time.set_date(since_epoch);
         for node in &mut self.nodes {
             node.clock.set_date(since_epoch);
             node.disk.inodes.date = since_epoch;
@@ -274,12 +251,12 @@ impl Engine {
 
     /// The time since the cluster began.
     pub fn now(&self) -> Duration {
-        self.now
+        self.time.now()
     }
 
     /// A digest of all [events](Event) so far, with their times: runs that were equal have equal digests, in any process of one build.
     pub fn digest(&self) -> u64 {
-        self.digest.finish()
+        self.events.digest()
     }
 
     /// The folder in which a node's programs start.
@@ -298,11 +275,11 @@ impl Engine {
     }
 
     pub(crate) fn thread(&mut self, id: ThreadId) -> &mut Thread {
-        self.threads.get_mut(&id).expect("only exited threads are removed")
+        self.tasks.thread_mut(id)
     }
 
     pub(crate) fn process(&mut self, call: &Call) -> &mut Process {
-        self.processes.get_mut(&call.process).expect("a live thread has a live process")
+        self.tasks.processes.get_mut(&call.process).expect("a live thread has a live process")
     }
 
     pub(crate) fn node(&mut self, call: &Call) -> &mut Node {
@@ -317,7 +294,7 @@ impl Engine {
     /// Ends the run if a node has too many threads.
     pub(crate) fn check_threads(&self, node: NodeId, process: ProcessId) -> Result<(), Error> {
         let most = self.bounds.threads;
-        if self.node_threads(node).count() > most {
+        if self.tasks.node_threads(node).count() > most {
             return Err(self.excess(process, format!("has more than {most} threads")));
         }
         Ok(())

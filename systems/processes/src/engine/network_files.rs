@@ -4,8 +4,6 @@
 use std::fmt::Write;
 use std::net::{IpAddr, SocketAddr};
 
-use nix::sys::stat::fstat;
-
 use crate::engine::Engine;
 use crate::engine::calls::Call;
 use crate::engine::identity::USER;
@@ -72,7 +70,7 @@ impl Engine {
             Some((inode, local, remote.unwrap_or(family.unspecified()), state))
         });
         let shown: Vec<_> = shown.collect();
-        let device = fstat(&self.line.0).map_or(0, |found| found.st_dev);
+        let device = self.descriptor_channel.socket_device();
         let mut text = if datagrams { UDP } else { TCP }.to_owned();
         for (number, (inode, local, remote, state)) in shown.into_iter().enumerate() {
             let inode = self.node(call).disk.inodes.number(device, inode);

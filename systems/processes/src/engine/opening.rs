@@ -89,11 +89,14 @@ impl Engine {
 
     fn answer_connect(&mut self, end: End, node: NodeId, answer: i64) {
         self.nodes[node.0].may_be_ready = true;
-        let waits =
-            self.threads.iter().find(|(_, thread)| matches!(thread.wait, Some(Wait::Connection(on)) if on == end));
+        let waits = self
+            .tasks
+            .threads
+            .iter()
+            .find(|(_, thread)| matches!(thread.wait, Some(Wait::Connection(on)) if on == end));
         let Some((&id, thread)) = waits else { return };
         let number = processor::call(&thread.entry).1[0] as i32;
-        let copy = self.processes[&thread.process].descriptors.get(&number).and_then(|known| known.copy.clone());
+        let copy = self.tasks.processes[&thread.process].descriptors.get(&number).and_then(|known| known.copy.clone());
         if let Some(connection) = self.sockets.ends.get_mut(&end) {
             connection.is_told = true;
             connection.error = None;
@@ -112,7 +115,7 @@ impl Engine {
 
     /// Whether a node lost its power, and nothing has started since: it answers nobody.
     pub fn is_off(&self, node: NodeId) -> bool {
-        self.sockets.off.contains(&node) && !self.processes.values().any(|process| process.node == node)
+        self.sockets.off.contains(&node) && !self.tasks.processes.values().any(|process| process.node == node)
     }
 
     /// The same for one of the addresses of the node.

@@ -29,7 +29,7 @@ impl Engine {
     ) -> Result<Action, Fault> {
         let (address, shared) = (call.args[0], call.args[1] as i32 & libc::FUTEX_PRIVATE_FLAG == 0);
         let word = call.memory().half(address)?;
-        let own = self.threads[&call.thread].number as u32;
+        let own = self.tasks.threads[&call.thread].number as u32;
         if word & OWNER == 0 {
             call.memory().write(address, &(own | word & !OWNER).to_le_bytes())?;
             return Ok(Action::Answer(0));
@@ -42,14 +42,14 @@ impl Engine {
         }
         let seen = word | WAITERS;
         call.memory().write(address, &seen.to_le_bytes())?;
-        self.waited += 1;
-        Ok(Action::Wait(Wait::Futex { address, shared, bits: u32::MAX, seen, place: self.waited }, deadline))
+        let place = self.wait_queues.next_futex_ticket();
+        Ok(Action::Wait(Wait::Futex { address, shared, bits: u32::MAX, seen, place }, deadline))
     }
 
     /// `FUTEX_UNLOCK_PI`: the mutex goes to whoever has waited longest.
     pub(crate) fn unlock(&mut self, call: &Call) -> Result<Action, Fault> {
         let word = call.memory().half(call.args[0])?;
-        if word & OWNER != self.threads[&call.thread].number as u32 {
+        if word & OWNER != self.tasks.threads[&call.thread].number as u32 {
             return Err(Errno::EPERM.into());
         }
         let shared = call.args[1] as i32 & libc::FUTEX_PRIVATE_FLAG == 0;
@@ -62,7 +62,7 @@ impl Engine {
         let waiters = self.waiters(place, u32::MAX);
         let mut word = mark;
         if let Some(&next) = waiters.first() {
-            word |= self.threads[&next].number as u32 | if waiters.len() > 1 { WAITERS } else { 0 };
+            word |= self.tasks.threads[&next].number as u32 | if waiters.len() > 1 { WAITERS } else { 0 };
         }
         self.memory_of(place.process).write(place.address, &word.to_le_bytes())?;
         if let Some(&next) = waiters.first() {
@@ -72,13 +72,13 @@ impl Engine {
     }
 
     fn memory_of(&self, process: ProcessId) -> Memory {
-        Memory(self.processes[&process].pid)
+        Memory(self.tasks.processes[&process].pid)
     }
 
     /// Before a process ends: whoever shares robust mutexes with it learns of it.
     pub(crate) fn leave_all_mutexes(&mut self, process: ProcessId) {
         let threads: Vec<ThreadId> =
-            self.threads.iter().filter(|(_, thread)| thread.process == process).map(|(&id, _)| id).collect();
+            self.tasks.threads.iter().filter(|(_, thread)| thread.process == process).map(|(&id, _)| id).collect();
         for id in threads {
             self.leave_mutexes(id);
         }
@@ -86,13 +86,13 @@ impl Engine {
 
     /// Marks the robust mutexes that a thread holds: see `get_robust_list(2)`.
     pub(crate) fn leave_mutexes(&mut self, id: ThreadId) {
-        let Some(head) = sys::robust_list(self.threads[&id].tid).filter(|&head| head != 0) else { return };
+        let Some(head) = sys::robust_list(self.tasks.threads[&id].tid).filter(|&head| head != 0) else { return };
         // A list that is broken was broken for the kernel too.
         let _ = self.walk(id, head);
     }
 
     fn walk(&mut self, id: ThreadId, head: u64) -> Result<(), Errno> {
-        let memory = Memory(self.threads[&id].tid);
+        let memory = Memory(self.tasks.threads[&id].tid);
         let [mut next, offset, pending] = [memory.word(head)?, memory.word(head + 8)?, memory.word(head + 16)?];
         for _ in 0..LONGEST_LIST {
             if next & !1 == head {
@@ -112,7 +112,7 @@ impl Engine {
 
     /// The lowest bit of the entry says that the mutex passes on priorities.
     fn leave_mutex(&mut self, id: ThreadId, entry: u64, offset: u64) -> Result<(), Errno> {
-        let (number, process) = (self.threads[&id].number as u32, self.threads[&id].process);
+        let (number, process) = (self.tasks.threads[&id].number as u32, self.tasks.threads[&id].process);
         let address = (entry & !1).wrapping_add(offset);
         let memory = self.memory_of(process);
         let word = memory.half(address)?;

@@ -153,8 +153,8 @@ impl Engine {
             return Ok(program);
         }
         let start = if path[0] == b'/' { PathBuf::from("/") } else { start_directory(call, dirfd)? };
-        let real_id = |number| self.real_thread(call.node, number).ok();
-        let caller = Caller { pid: self.processes[&call.process].pid, tid: call.tid, real_id: &real_id };
+        let real_id = |number| self.tasks.host_tid(call.node, number).ok();
+        let caller = Caller { pid: self.tasks.processes[&call.process].pid, tid: call.tid, real_id: &real_id };
         match self.listed_in_place_of(call.node, &start) {
             Some(directory) => {
                 let path = [directory.as_os_str().as_bytes(), b"/", path].concat();

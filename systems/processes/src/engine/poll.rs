@@ -54,7 +54,7 @@ impl Engine {
         thread.mask = mask;
         if mask.is_some() && self.process(call).has_pending_signal {
             // The mask may unblock the signal, which then ends the wait at once.
-            self.signalled.insert(call.process);
+            self.signals.mark(call.process);
         }
         Ok(Action::Wait(Wait::Ready(Rc::new(watched)), timeout.map(|timeout| self.deadline(call, timeout))))
     }
@@ -70,8 +70,8 @@ impl Engine {
                 self.approve_ready(call, watched)
             });
         };
-        let waited_until = self.threads[&call.thread].waited_until;
-        let left = waited_until.map_or(timeout, |until| until.saturating_sub(self.now).min(timeout));
+        let waited_until = self.tasks.threads[&call.thread].waited_until;
+        let left = waited_until.map_or(timeout, |until| until.saturating_sub(self.time.now()).min(timeout));
         let write = if call.number == S::select { Memory::write_timeval } else { Memory::write_timespec };
         write(call.memory(), call.args[4], left)?;
         let at_once = self.node(call).clock.note(&[0; 16]);
@@ -90,7 +90,10 @@ impl Engine {
                     Ok(copy) => watched.push(Watched { copy, events }),
                     // The kernel reports a closed descriptor at once.
                     Err(Fault::Answer(Errno::EBADF)) => {
-                        return Ok(vec![Watched { copy: self.always.clone(), events: PollFlags::POLLIN }]);
+                        return Ok(vec![Watched {
+                            copy: self.descriptor_channel.always_ready(),
+                            events: PollFlags::POLLIN,
+                        }]);
                     }
                     Err(fault) => return Err(fault),
                 }
@@ -189,7 +192,7 @@ impl Engine {
     pub(crate) fn nothing_came(&mut self, id: ThreadId) -> i64 {
         match self.thread(id).partial.take() {
             Some(partial) => partial.done as i64,
-            None => nothing_found(&self.threads[&id]).map_or_else(|error| -(error as i64), |()| 0),
+            None => nothing_found(&self.tasks.threads[&id]).map_or_else(|error| -(error as i64), |()| 0),
         }
     }
 }

@@ -49,10 +49,10 @@ impl Engine {
         }
         if file == "comm" && open_flags(call).is_ok_and(|flags| flags & libc::O_ACCMODE != libc::O_RDONLY) {
             // The program is about to rename a thread, which the kernel must see.
-            self.processes.get_mut(&process)?.name.take();
+            self.tasks.processes.get_mut(&process)?.name.take();
             return None;
         }
-        let known = &self.processes[&process];
+        let known = &self.tasks.processes[&process];
         Some(match file {
             "stat" => self.stat(call, known, thread),
             "status" => self.status(call, known, thread)?,
@@ -75,41 +75,42 @@ impl Engine {
         let (who, file) = path.strip_prefix("/proc/")?.split_once('/')?;
         let process = match who {
             "self" | "thread-self" => call.process,
-            number => self.known_process(call.node, number.parse().ok()?).ok()?,
+            number => self.tasks.find_process(call.node, number.parse().ok()?).ok()?,
         };
         let Some((thread, file)) = file.strip_prefix("task/").and_then(|rest| rest.split_once('/')) else {
             return Some((process, None, file));
         };
         let thread = thread.parse().ok()?;
         let is_one = |other: &Thread| other.process == process && other.number == thread;
-        self.threads.values().any(is_one).then_some((process, Some(thread), file))
+        self.tasks.threads.values().any(is_one).then_some((process, Some(thread), file))
     }
 
     fn state(&self, call: &Call, process: &Process) -> char {
         match () {
             () if process.stopped => 'T',
-            () if process.number == self.processes[&call.process].number => 'R',
+            () if process.number == self.tasks.processes[&call.process].number => 'R',
             () => 'S',
         }
     }
 
     fn threads_of(&self, process: &Process) -> impl Iterator<Item = &Thread> {
-        self.node_threads(process.node)
+        self.tasks
+            .node_threads(process.node)
             .map(|(_, thread)| thread)
-            .filter(|thread| self.processes[&thread.process].number == process.number)
+            .filter(|thread| self.tasks.processes[&thread.process].number == process.number)
     }
 
     /// The name that a process or a thread gave itself, or that of its program.
     fn name(&self, process: &Process, thread: Option<i32>) -> String {
         let name = |real| fs::read_to_string(format!("/proc/{real}/comm")).unwrap_or_default().trim_end().to_owned();
-        match thread.and_then(|thread| self.real_thread(process.node, thread).ok()) {
+        match thread.and_then(|thread| self.tasks.host_tid(process.node, thread).ok()) {
             Some(real) => name(real),
             None => process.name.get_or_init(|| name(process.pid)).clone(),
         }
     }
 
     fn parent(&self, process: &Process) -> i32 {
-        process.parent.map_or(1, |parent| self.processes[&parent].number)
+        process.parent.map_or(1, |parent| self.tasks.processes[&parent].number)
     }
 
     /// Its 52 fields: see `proc_pid_stat(5)`. Redis asks ten times a second.
@@ -172,7 +173,7 @@ impl Engine {
             return self.list_processes(call, machine.join("proc")).ok();
         }
         let (process, _, "task") = self.named_by(call, path)? else { return None };
-        let known = &self.processes[&process];
+        let known = &self.tasks.processes[&process];
         let numbers: Vec<i32> = self.threads_of(known).map(|thread| thread.number).collect();
         let folder = machine.join(format!("task-{}", known.number));
         let listed = empty(&folder)
@@ -199,7 +200,7 @@ impl Engine {
                 let content = self.process_file(call, &format!("/proc/{number}/{file}")).unwrap_or_default();
                 fs::write(below.join(file), content)?;
             }
-            let real = self.known_process(call.node, number).map(|id| self.processes[&id].pid);
+            let real = self.tasks.find_process(call.node, number).map(|id| self.tasks.processes[&id].pid);
             let pid = real.map_err(|_| Errno::ESRCH)?;
             fs::write(below.join("cmdline"), fs::read(format!("/proc/{pid}/cmdline"))?)?;
         }
@@ -210,7 +211,7 @@ impl Engine {
     }
 
     fn numbers(&self, node: NodeId) -> Vec<i32> {
-        self.processes.values().filter(|process| process.node == node).map(|process| process.number).collect()
+        self.tasks.processes.values().filter(|process| process.node == node).map(|process| process.number).collect()
     }
 }
 

@@ -80,9 +80,9 @@ impl Engine {
             return Ok(Some(copy));
         }
         let standing: Vec<ThreadId> =
-            self.node_threads(node).filter(|(_, thread)| waits(thread)).map(|(id, _)| id).collect();
+            self.tasks.node_threads(node).filter(|(_, thread)| waits(thread)).map(|(id, _)| id).collect();
         for id in standing {
-            let call = self.call(id, self.threads[&id].entry)?;
+            let call = self.call(id, self.tasks.threads[&id].entry)?;
             if let Some(copy) = self.copy_by(&call, end)? {
                 return Ok(Some(copy));
             }

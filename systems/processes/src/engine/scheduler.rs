@@ -1,8 +1,5 @@
 //! Who runs: one thread of the whole cluster at a time, in turns, until all wait. Nobody has to guess whether a program is done.
 
-use std::collections::btree_map::Entry;
-use std::hash::Hash;
-use std::ops::Bound;
 use std::time::Duration;
 
 use nix::errno::Errno;
@@ -15,7 +12,6 @@ use crate::engine::starts::none_starts;
 use crate::engine::tasks::{Next, ProcessId, Thread, ThreadId, Wait};
 use crate::error::Error;
 use crate::event::Event;
-use crate::program::NodeId;
 
 impl Engine {
     /// Runs every program until all threads wait, and says what they did in order.
@@ -23,11 +19,11 @@ impl Engine {
         let _none_starts = none_starts();
         let without_counter = WithoutCounter::new();
         loop {
-            if !self.signalled.is_empty() {
+            if self.signals.has_marked() {
                 self.deliver_signals();
             }
             if let Some(thread) = self.next_thread()? {
-                self.last_turn = thread;
+                self.run_queue.begin_turn(thread);
                 without_counter.forbid();
                 let turned = self.turn(thread);
                 self.check_watchdog()?;
@@ -38,58 +34,48 @@ impl Engine {
                 self.collect()?;
                 self.wake_ready()
             };
-            if !woken && self.signalled.is_empty() && !self.runnable.iter().any(|&id| self.may_run(id)) {
+            if !woken && !self.signals.has_marked() && !self.run_queue.iter().any(|id| self.may_run(id)) {
                 self.watchdog.all_wait();
                 self.show_outputs();
-                let events = std::mem::take(&mut self.events);
-                if !events.is_empty() {
-                    (self.now, &events).hash(&mut self.digest);
-                }
-                return Ok(events);
+                return Ok(self.events.take(self.time.now()));
             }
         }
     }
 
     /// Whether anything happened that may have made descriptors ready or sent something. Most steps of a cluster bring nothing.
     fn may_have_news(&mut self) -> bool {
-        let arrives = self.sockets.loopback.next().is_some_and(|next| next <= self.now);
+        let arrives = self.sockets.loopback.next().is_some_and(|next| next <= self.time.now());
         std::mem::take(&mut self.sockets.watches_more) || arrives || self.nodes.iter().any(|node| node.may_be_ready)
     }
 
     /// Who takes a signal runs before others. Else they run in turns, or in the order that was drawn.
     fn next_thread(&mut self) -> Result<Option<ThreadId>, Error> {
-        while let Some(id) = self.first.pop_front() {
-            if self.runnable.contains(&id) && self.may_run(id) {
+        while let Some(id) = self.run_queue.pop_priority() {
+            if self.may_run(id) {
                 return Ok(Some(id));
             }
         }
-        let later = self.runnable.range((Bound::Excluded(self.last_turn), Bound::Unbounded));
-        let turn = later.chain(&self.runnable).copied().find(|&id| self.may_run(id));
+        let turn = self.run_queue.round_robin().find(|&id| self.may_run(id));
         turn.map(|turn| self.instead_of_turn(turn)).transpose()
     }
 
     pub(crate) fn may_run(&self, id: ThreadId) -> bool {
-        let thread = &self.threads[&id];
-        !self.nodes[thread.node.0].paused && !self.processes[&thread.process].stopped
+        let thread = &self.tasks.threads[&id];
+        !self.nodes[thread.node.0].paused && !self.tasks.processes[&thread.process].stopped
     }
 
     /// Lets a thread wait.
     pub(crate) fn hold(&mut self, id: ThreadId, wait: Wait, deadline: Option<Duration>) {
-        self.runnable.remove(&id);
-        if matches!(wait, Wait::Ready(_) | Wait::Until(_) | Wait::Spin) {
-            self.watching.insert(id);
-        }
-        if let Wait::Futex { address, .. } = wait {
-            self.futexes.insert((address, id));
-        }
+        self.run_queue.remove(id);
         let thread = self.thread(id);
         let rests = matches!(wait, Wait::HeldBack);
         let deadline = if rests { deadline } else { thread.waited_until.take().or(deadline) };
+        self.wait_queues.insert(id, &wait, deadline);
+        let thread = self.thread(id);
         thread.wait = Some(wait);
         thread.deadline = deadline;
         if let Some(deadline) = deadline {
-            self.deadlines.insert((deadline, id));
-            self.note_timer(deadline.saturating_sub(self.now));
+            self.time.record_timeout(deadline.saturating_sub(self.time.now()));
         }
     }
 
@@ -97,22 +83,16 @@ impl Engine {
     pub(crate) fn wake(&mut self, id: ThreadId, next: Next) {
         self.forget_wait(id);
         self.thread(id).next = next;
-        self.runnable.insert(id);
+        self.run_queue.insert(id);
     }
 
     /// Takes a thread out of all lists of those who wait.
     pub(crate) fn forget_wait(&mut self, id: ThreadId) -> Option<Wait> {
-        self.watching.remove(&id);
         let thread = self.thread(id);
         (thread.mask, thread.awaited, thread.wall) = (None, 0, None);
         thread.spin_inputs.clear();
         let (wait, deadline) = (thread.wait.take(), thread.deadline.take());
-        if let Some(deadline) = deadline {
-            self.deadlines.remove(&(deadline, id));
-        }
-        if let Some(Wait::Futex { address, .. }) = wait {
-            self.futexes.remove(&(address, id));
-        }
+        self.wait_queues.remove(id, wait.as_ref(), deadline);
         wait
     }
 
@@ -120,8 +100,8 @@ impl Engine {
     fn wake_ready(&mut self) -> bool {
         let mut ready = Vec::new();
         let (mut waiting, mut watched) = (Vec::new(), Vec::new());
-        for &id in &self.watching {
-            let thread = &self.threads[&id];
+        for id in self.wait_queues.polling() {
+            let thread = &self.tasks.threads[&id];
             let node = &self.nodes[thread.node.0];
             if !node.may_be_ready || node.paused {
                 continue;
@@ -141,17 +121,17 @@ impl Engine {
         let finds = |(id, count)| states.by_ref().take(count).fold(false, |any, one| any | one).then_some(id);
         ready.extend(waiting.into_iter().filter_map(finds));
         ready.sort_unstable();
-        let has_news = |id: &&ProcessId| {
-            let node = &self.nodes[self.processes[id].node.0];
+        let has_news = |id: ProcessId| {
+            let node = &self.nodes[self.tasks.processes[&id].node.0];
             node.may_be_ready && !node.paused
         };
-        self.signalled.extend(self.owners.iter().filter(has_news));
+        self.signals.mark_io_owners(has_news);
         for node in self.nodes.iter_mut().filter(|node| !node.paused) {
             node.may_be_ready = false;
         }
         for &id in &ready {
             // Another thread may take what there is: then it waits on, until the same time.
-            let Thread { deadline, ref wait, .. } = self.threads[&id];
+            let Thread { deadline, ref wait, .. } = self.tasks.threads[&id];
             if matches!(wait, Some(Wait::Spin)) {
                 self.wake(id, Next::Resume);
                 continue;
@@ -164,25 +144,23 @@ impl Engine {
 
     /// When the earliest thread, timer or alarm is due; nothing happens before, unless the network does something.
     pub fn next_timer(&self) -> Option<Duration> {
-        let runs = |id: &ThreadId| !self.nodes[self.threads[id].node.0].paused;
-        let thread = self.deadlines.iter().find(|(_, id)| runs(id)).map(|&(deadline, _)| deadline);
+        let runs = |id: &ThreadId| !self.nodes[self.tasks.threads[id].node.0].paused;
+        let thread = self.wait_queues.deadlines().find(|(_, id)| runs(id)).map(|(deadline, _)| deadline);
         thread
             .into_iter()
             .chain(self.next_alarm())
             .chain(self.sockets.loopback.next())
             .min()
-            .map(|time| time.max(self.now))
+            .map(|time| time.max(self.time.now()))
     }
 
     /// Moves the time, and wakes whoever waited for it. Time does not go back.
     pub fn advance_to(&mut self, time: Duration) {
-        if time > self.now {
-            self.now = time;
+        if self.time.advance_to(time) {
             self.nodes.iter_mut().for_each(|node| node.calls = 0);
         }
-        let due: Vec<ThreadId> = self.deadlines.range(..=(self.now, ThreadId(u64::MAX))).map(|&(_, id)| id).collect();
-        for id in due {
-            if !self.nodes[self.threads[&id].node.0].paused {
+        for id in self.wait_queues.expired(self.time.now()) {
+            if !self.nodes[self.tasks.threads[&id].node.0].paused {
                 self.time_out(id);
             }
         }
@@ -190,7 +168,7 @@ impl Engine {
     }
 
     fn time_out(&mut self, id: ThreadId) {
-        let answer = match self.threads[&id].wait {
+        let answer = match self.tasks.threads[&id].wait {
             Some(Wait::Futex { .. }) => -(Errno::ETIMEDOUT as i64),
             // sigtimedwait, semtimedop
             Some(Wait::Signal | Wait::Until(_)) => -(Errno::EAGAIN as i64),
@@ -207,23 +185,13 @@ impl Engine {
         self.wake(id, Next::Answer(answer));
     }
 
-    pub(crate) fn node_threads(&self, node: NodeId) -> impl Iterator<Item = (ThreadId, &Thread)> {
-        self.threads.iter().filter(move |(_, thread)| thread.node == node).map(|(&id, thread)| (id, thread))
-    }
-
     /// Forgets a thread that has ended.
     pub(crate) fn bury(&mut self, id: ThreadId) -> Option<Thread> {
-        if !self.threads.contains_key(&id) {
+        if !self.tasks.threads.contains_key(&id) {
             return None;
         }
         self.forget_wait(id);
-        self.runnable.remove(&id);
-        let thread = self.threads.remove(&id)?;
-        if let Entry::Occupied(known) = self.tids.entry(thread.tid)
-            && *known.get() == id
-        {
-            known.remove();
-        }
-        Some(thread)
+        self.run_queue.remove(id);
+        self.tasks.remove_thread(id)
     }
 }

@@ -59,11 +59,11 @@ impl Engine {
     /// What becomes of a call that the program's own filter refuses.
     pub(crate) fn refused(&mut self, call: &Call) -> Result<Option<Action>, Error> {
         let from_clock = (CODE..CODE + 0x1000).contains(&call.entry.rip);
-        if !self.processes[&call.process].hardening.filtered || from_clock {
+        if !self.tasks.processes[&call.process].hardening.filtered || from_clock {
             return Ok(None);
         }
         let why = ptrace::getevent(call.tid).map_err(Error::system("reading a ptrace event"))? as u32;
-        let Process { pid: process, filters, .. } = &self.processes[&call.process];
+        let Process { pid: process, filters, .. } = &self.tasks.processes[&call.process];
         let process = *process;
         let why = match filters.len() {
             _ if why == 0 => return Ok(None),
@@ -77,7 +77,7 @@ impl Engine {
             }
             TRAPS => {
                 let siginfo = Siginfo::of_refusal(call.entry.rip, call.number.id());
-                self.postponed.push((call.thread, siginfo));
+                self.signals.postpone(call.thread, siginfo);
                 sys::signal_thread(process, call.tid, libc::SIGSYS);
                 return Ok(Some(Action::Answer(i64::from(call.number.id()))));
             }

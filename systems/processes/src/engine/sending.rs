@@ -66,7 +66,7 @@ impl Engine {
     pub(crate) fn collect(&mut self) -> Result<(), Error> {
         self.collect_printed();
         self.check_unread_input()?;
-        self.arrive_within(self.now)?;
+        self.arrive_within(self.time.now())?;
         self.collect_sent()
     }
 
@@ -148,7 +148,8 @@ impl Engine {
     /// What is sent without end is a finding too, and must not fill the caller's memory.
     fn count_sent(&mut self, node: NodeId, bytes: usize) -> Result<(), Error> {
         let main = self.nodes[node.0].main;
-        let sender = main.or_else(|| self.processes.iter().find(|(_, known)| known.node == node).map(|(&id, _)| id));
+        let sender =
+            main.or_else(|| self.tasks.processes.iter().find(|(_, known)| known.node == node).map(|(&id, _)| id));
         sender.map_or(Ok(()), |sender| self.count_bytes(sender, node, bytes as u64))
     }
 }

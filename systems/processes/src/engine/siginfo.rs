@@ -102,7 +102,7 @@ impl Engine {
     pub(crate) fn translate(&mut self, of: ProcessId, info: Siginfo) -> Siginfo {
         const CLD_EXITED: i32 = libc::CLD_EXITED;
         let mut info = info;
-        let node = self.processes[&of].node;
+        let node = self.tasks.processes[&of].node;
         match info.int(CODE) {
             SI_TIMER => {
                 let overruns = self.timer_signal_taken(of, info.int(TIMER));
@@ -115,7 +115,7 @@ impl Engine {
             }
             libc::SI_USER | libc::SI_TKILL if info.int(PID) == std::process::id() as i32 => {
                 // The engine stands for the kernel.
-                let sent = &mut self.processes.get_mut(&of).expect("the signal's target is alive").sent;
+                let sent = &mut self.tasks.processes.get_mut(&of).expect("the signal's target is alive").sent;
                 let known = sent.iter().position(|sent| sent.signal() == info.signal());
                 return known.map_or(Siginfo::new(info.signal(), SI_KERNEL), |index| sent.remove(index));
             }
@@ -131,7 +131,7 @@ impl Engine {
 
     /// The number by which programs of a node know, or knew, this process.
     pub(crate) fn number_of(&self, node: NodeId, real: i32) -> i32 {
-        let lives = self.processes.values().find(|process| process.pid.as_raw() == real && process.node == node);
+        let lives = self.tasks.processes.values().find(|process| process.pid.as_raw() == real && process.node == node);
         let number = lives.map(|process| process.number).or_else(|| self.nodes[node.0].old_numbers.get(&real).copied());
         number.unwrap_or_default()
     }

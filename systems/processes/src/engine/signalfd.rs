@@ -30,13 +30,13 @@ impl Engine {
             let home = if process == call.process { home } else { number };
             self.process(call).event_files.insert(home, file);
         }
-        self.signalled.insert(call.process);
+        self.signals.mark(call.process);
         Ok(Action::Answer(i64::from(number)))
     }
 
     /// Makes the descriptors of a process ready whose signals are pending.
     pub(crate) fn ring_signal_descriptors(&mut self, id: ProcessId) {
-        let process = &self.processes[&id];
+        let process = &self.tasks.processes[&id];
         for EventFile { copy, signals, .. } in process.event_files.values() {
             if signals.is_some_and(|mask| pending_in(process.pid, mask)) {
                 // It is ready already when this fails.

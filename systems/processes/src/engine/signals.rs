@@ -16,7 +16,6 @@ use crate::engine::siginfo::Siginfo;
 use crate::engine::sys;
 use crate::engine::tasks::{After, Process, ProcessId, ThreadId, Wait};
 use crate::error::Error;
-use crate::program::NodeId;
 
 impl Engine {
     pub(crate) fn handle_signal(&mut self, call: &Call) -> Result<Action, Fault> {
@@ -59,16 +58,18 @@ impl Engine {
     /// `kill` and its relatives.
     fn send_signal(&mut self, call: &Call) -> Result<Action, Fault> {
         let number = call.int(0);
-        if matches!(call.number, S::kill) && call.int(1) == 0 && self.is_zombie(call.node, number) {
+        if matches!(call.number, S::kill) && call.int(1) == 0 && self.tasks.is_zombie(call.node, number) {
             return Ok(Action::Answer(0));
         }
         let (process, signal) = match call.number {
             S::kill if number <= 0 => return self.signal_group(call),
-            S::kill | S::rt_sigqueueinfo => (self.known_process(call.node, number)?, call.int(1)),
-            S::pidfd_send_signal => (self.known_process(call.node, self.number_behind(call, number)?)?, call.int(1)),
-            S::tkill => (self.threads[&self.known_thread(call.node, number)?].process, call.int(1)),
+            S::kill | S::rt_sigqueueinfo => (self.tasks.find_process(call.node, number)?, call.int(1)),
+            S::pidfd_send_signal => {
+                (self.tasks.find_process(call.node, self.number_behind(call, number)?)?, call.int(1))
+            }
+            S::tkill => (self.tasks.threads[&self.tasks.find_thread(call.node, number)?].process, call.int(1)),
             // tgkill, rt_tgsigqueueinfo
-            _ => (self.known_process(call.node, number)?, call.int(2)),
+            _ => (self.tasks.find_process(call.node, number)?, call.int(2)),
         };
         if self.stops_or_continues(process, signal) {
             return Ok(Action::Yield);
@@ -76,16 +77,16 @@ impl Engine {
         if signal == libc::SIGKILL {
             self.leave_all_mutexes(process);
         }
-        let pid = self.processes[&process].pid.as_raw() as u64;
+        let pid = self.tasks.processes[&process].pid.as_raw() as u64;
         let registers = match call.number {
             S::pidfd_send_signal => call.entry,
             S::tkill => {
-                let thread = self.known_thread(call.node, number)?;
-                call.with(|args| args[0] = self.threads[&thread].tid.as_raw() as u64)
+                let thread = self.tasks.find_thread(call.node, number)?;
+                call.with(|args| args[0] = self.tasks.threads[&thread].tid.as_raw() as u64)
             }
             S::tgkill | S::rt_tgsigqueueinfo => {
-                let thread = self.known_thread(call.node, call.int(1))?;
-                call.with(|args| (args[0], args[1]) = (pid, self.threads[&thread].tid.as_raw() as u64))
+                let thread = self.tasks.find_thread(call.node, call.int(1))?;
+                call.with(|args| (args[0], args[1]) = (pid, self.tasks.threads[&thread].tid.as_raw() as u64))
             }
             _ => call.with(|args| args[0] = pid),
         };
@@ -99,6 +100,7 @@ impl Engine {
         let all = number == -1;
         let meant = |process: &Process| process.node == call.node && (all || process.group == group);
         let targets: Vec<ProcessId> = self
+            .tasks
             .processes
             .iter()
             .filter(|(id, process)| meant(process) && !(all && **id == call.process))
@@ -111,14 +113,14 @@ impl Engine {
         let (own, others): (Vec<_>, Vec<_>) = targets.into_iter().partition(|&id| id == call.process);
         for id in others {
             if !self.stops_or_continues(id, signal) {
-                let pid = self.processes[&id].pid.as_raw() as u64;
+                let pid = self.tasks.processes[&id].pid.as_raw() as u64;
                 self.call_first(call, S::kill.id() as u64, [pid, signal as u64, 0, 0, 0, 0])?;
                 self.signal_sent(id)?;
             }
         }
         match own.first() {
             Some(&id) if !self.stops_or_continues(id, signal) => {
-                let pid = self.processes[&id].pid.as_raw() as u64;
+                let pid = self.tasks.processes[&id].pid.as_raw() as u64;
                 Ok(Action::Then(call.with(|args| args[0] = pid), After::Signalled(id)))
             }
             _ => Ok(Action::Yield),
@@ -127,38 +129,23 @@ impl Engine {
 
     /// The kernel has sent a signal: who takes it runs next, and whom it killed is buried before anybody runs.
     pub(crate) fn signal_sent(&mut self, to: ProcessId) -> Result<(), Fault> {
-        let Some(process) = self.processes.get(&to) else { return Ok(()) };
+        let Some(process) = self.tasks.processes.get(&to) else { return Ok(()) };
         // SIGKILL works at once, also on a process that stands.
         let dies = |signals: Signals| signals.dead || signals.pending() & bit(libc::SIGKILL) != 0;
         let (pid, number) = (process.pid, process.number);
         if Signals::of(pid).is_none_or(dies) {
             self.kill_all(|process| process.pid == pid && process.number == number)?;
         }
-        self.signalled.insert(to);
+        self.signals.mark(to);
         Ok(())
     }
 
     /// The number of the process behind a descriptor, also of a child that has ended.
     pub(crate) fn number_behind(&self, call: &Call, descriptor: i32) -> Result<i32, Errno> {
         let pid = pid_behind(call, descriptor)?;
-        let child = self.processes[&call.process].ended_children.iter().find(|(_, child)| child.pid == pid);
-        let lives = || self.processes.values().find(|process| process.pid == pid && process.node == call.node);
+        let child = self.tasks.processes[&call.process].ended_children.iter().find(|(_, child)| child.pid == pid);
+        let lives = || self.tasks.processes.values().find(|process| process.pid == pid && process.node == call.node);
         child.map(|(&number, _)| number).or_else(|| lives().map(|process| process.number)).ok_or(Errno::ECHILD)
-    }
-
-    /// Whether it has ended, and its parent did not wait for it yet.
-    pub(crate) fn is_zombie(&self, node: NodeId, number: i32) -> bool {
-        self.processes.values().any(|process| process.node == node && process.ended_children.contains_key(&number))
-    }
-
-    pub(crate) fn known_process(&self, node: NodeId, number: i32) -> Result<ProcessId, Errno> {
-        let known = |process: &Process| process.node == node && process.number == number;
-        self.processes.iter().find(|(_, process)| known(process)).map(|(&id, _)| id).ok_or(Errno::ESRCH)
-    }
-
-    fn known_thread(&self, node: NodeId, number: i32) -> Result<ThreadId, Errno> {
-        let known = self.node_threads(node).find(|(_, thread)| thread.number == number);
-        known.map(|(id, _)| id).ok_or(Errno::ESRCH)
     }
 
     /// A signal is about to come to a thread: says which one, or 0 if the engine has seen to it.
@@ -175,11 +162,8 @@ impl Engine {
         if is_stop(signal) && self.stops_or_continues(process, signal) {
             return Ok(0);
         }
-        let postponed = self.postponed.iter().position(|(to, info)| *to == id && info.signal() == signal);
-        let info = match postponed {
-            Some(index) => Some(self.postponed.remove(index).1),
-            None => sys::siginfo(tid).ok().map(|info| self.translate(process, info)),
-        };
+        let postponed = self.signals.take_postponed(id, signal);
+        let info = postponed.or_else(|| sys::siginfo(tid).ok().map(|info| self.translate(process, info)));
         let signals = Signals::of(tid);
         if signals.is_some_and(|signals| signals.kills(signal)) {
             self.leave_all_mutexes(process);
@@ -202,23 +186,21 @@ impl Engine {
             && info.signal() != libc::SIGSTOP
         {
             let info = self.translate(call.process, info);
-            self.postponed.push((call.thread, info));
+            self.signals.postpone(call.thread, info);
         }
     }
 
     /// Sends the postponed signals of a thread again.
     pub(crate) fn send_postponed(&mut self, call: &Call) {
-        let own: Vec<i32> =
-            self.postponed.iter().filter(|(to, _)| *to == call.thread).map(|(_, info)| info.signal()).collect();
-        for signal in own {
-            sys::signal_thread(self.processes[&call.process].pid, call.tid, signal);
-            self.signalled.insert(call.process);
+        for signal in self.signals.postponed_for(call.thread) {
+            sys::signal_thread(self.tasks.processes[&call.process].pid, call.tid, signal);
+            self.signals.mark(call.process);
         }
     }
 
     /// Stops a process, or lets it go on, if that is what this signal does to it. Says whether nothing is left to do.
     fn stops_or_continues(&mut self, id: ProcessId, signal: i32) -> bool {
-        let process = self.processes.get_mut(&id).expect("signals are only sent to live processes");
+        let process = self.tasks.processes.get_mut(&id).expect("signals are only sent to live processes");
         let (pid, stopped) = (process.pid, process.stopped);
         if signal == libc::SIGCONT && stopped {
             process.stopped = false;
@@ -227,22 +209,22 @@ impl Engine {
         let signals = if is_stop(signal) { Signals::of(pid) } else { None };
         let Some(signals) = signals.filter(|signals| signals.caught & bit(signal) == 0) else { return false };
         if !stopped && (signal == libc::SIGSTOP || !signals.ignores(signal)) {
-            self.processes.get_mut(&id).expect("the entry was looked up above").stopped = true;
+            self.tasks.processes.get_mut(&id).expect("the entry was looked up above").stopped = true;
             self.tell_parent(id, News { code: libc::CLD_STOPPED, status: signal });
         }
         true
     }
 
     fn tell_parent(&mut self, id: ProcessId, news: News) {
-        let process = self.processes.get_mut(&id).expect("the process is alive");
+        let process = self.tasks.processes.get_mut(&id).expect("the process is alive");
         process.news = Some(news);
         let (parent, number) = (process.parent, process.number);
-        if let Some(parent) = parent.filter(|parent| self.processes.contains_key(parent)) {
-            let known = self.processes.get_mut(&parent).expect("the entry was looked up above");
+        if let Some(parent) = parent.filter(|parent| self.tasks.processes.contains_key(parent)) {
+            let known = self.tasks.processes.get_mut(&parent).expect("the entry was looked up above");
             if !known.ignores_stops {
                 known.sent.push(Siginfo::of_child(news.code, number, news.status));
                 sys::signal(known.pid, libc::SIGCHLD);
-                self.signalled.insert(parent);
+                self.signals.mark(parent);
             }
             self.wake_waiting_parent(parent);
         }

@@ -78,12 +78,12 @@ pub(crate) enum Led {
 impl Engine {
     /// A thread is silent for long: finds out whether it waits by spinning, and lets it wait then.
     pub(crate) fn look_at_silence(&mut self, id: ThreadId, silent_for: Duration) -> Result<Led, Error> {
-        let tid = self.threads[&id].tid;
+        let tid = self.tasks.threads[&id].tid;
         if !self.others_matter(id) {
             return Ok(Led::On);
         }
-        self.thread(id).looks = (self.threads[&id].looks + 1).min(MAX_LOOKS);
-        let (longest, memory) = (LONGEST_LOOP * self.threads[&id].looks as usize, Memory(tid));
+        self.thread(id).looks = (self.tasks.threads[&id].looks + 1).min(MAX_LOOKS);
+        let (longest, memory) = (LONGEST_LOOP * self.tasks.threads[&id].looks as usize, Memory(tid));
         let mut path = vec![registers(tid)?];
         let round = loop {
             if let stopped @ Led::Stopped(..) = self.lead(id, 1)? {
@@ -124,8 +124,12 @@ impl Engine {
             }
         }
         let spin = Spin { place, round };
-        let known =
-            &mut self.processes.get_mut(&self.threads[&id].process).expect("a live thread has a live process").spins;
+        let known = &mut self
+            .tasks
+            .processes
+            .get_mut(&self.tasks.threads[&id].process)
+            .expect("a live thread has a live process")
+            .spins;
         if known.iter().all(|known| known.place != place) && known.len() < BREAKPOINTS {
             known.push(spin);
         }
@@ -134,7 +138,7 @@ impl Engine {
 
     /// Handles a thread whose registers change from round to round of `path`. It makes way if the changes cannot end its loop.
     fn look_at_changing_loop(&mut self, id: ThreadId, path: &[Registers], silent_for: Duration) -> Result<Led, Error> {
-        let tid = self.threads[&id].tid;
+        let tid = self.tasks.threads[&id].tid;
         let start = registers(tid)?;
         if !path.iter().any(|before| point(before) == point(&start)) {
             return Ok(self.make_way(id, silent_for));
@@ -157,7 +161,7 @@ impl Engine {
 
     /// A thread came to a breakpoint, or waits there: says whether it spins still.
     pub(crate) fn look_at_spin(&mut self, id: ThreadId, spin: Spin) -> Result<Led, Error> {
-        let tid = self.threads[&id].tid;
+        let tid = self.tasks.threads[&id].tid;
         let start = registers(tid)?;
         // None of them may stop it on its way round.
         sys::set_breakpoints(tid, &[]);
@@ -173,8 +177,8 @@ impl Engine {
 
     /// The place at which a thread stands, if threads of its process spin there.
     pub(crate) fn known_spin(&self, id: ThreadId) -> Result<Option<Spin>, Error> {
-        let thread = &self.threads[&id];
-        let known = &self.processes[&thread.process].spins;
+        let thread = &self.tasks.threads[&id];
+        let known = &self.tasks.processes[&thread.process].spins;
         if known.is_empty() {
             return Ok(None);
         }
@@ -184,9 +188,9 @@ impl Engine {
 
     /// Sets the breakpoints of a thread that is about to run, and lets it pass the one at which it may stand.
     pub(crate) fn watch_spins(&mut self, id: ThreadId) -> Result<(), Error> {
-        let thread = &self.threads[&id];
+        let thread = &self.tasks.threads[&id];
         let tid = thread.tid;
-        let spins = &self.processes[&thread.process].spins;
+        let spins = &self.tasks.processes[&thread.process].spins;
         if spins.len() == thread.breakpoints {
             return Ok(());
         }
@@ -210,7 +214,7 @@ impl Engine {
 
     /// Preempts a thread that is not known to spin, but only as the last resort before the watchdog kills it.
     fn make_way(&mut self, id: ThreadId, silent_for: Duration) -> Led {
-        let node = self.threads[&id].node;
+        let node = self.tasks.threads[&id].node;
         let is_repeated = self.nodes[node.0].lacks.contains(&PREEMPTION) && silent_for >= REPEATED_PREEMPTION;
         if !is_repeated && silent_for < self.bounds.silence / 2 {
             return Led::On;
@@ -224,11 +228,11 @@ impl Engine {
     fn make_way_in(&mut self, id: ThreadId, points: BTreeSet<Point>, silent_for: Duration) -> Result<Led, Error> {
         let mut points = Vec::from_iter(points);
         points.sort_by_key(|&(rsp, rip)| (Reverse(rsp), rip));
-        let Some(nth) = (self.threads[&id].ways * STRIDE).checked_rem(points.len()) else {
+        let Some(nth) = (self.tasks.threads[&id].ways * STRIDE).checked_rem(points.len()) else {
             return Ok(self.make_way(id, silent_for));
         };
         for _ in 0..=LONGEST_LOOP * MAX_LOOKS as usize {
-            if point(&registers(self.threads[&id].tid)?) == points[nth] {
+            if point(&registers(self.tasks.threads[&id].tid)?) == points[nth] {
                 self.thread(id).ways += 1;
                 return Ok(self.let_others_run(id));
             }
@@ -242,14 +246,14 @@ impl Engine {
     fn let_others_run(&mut self, id: ThreadId) -> Led {
         self.thread(id).looks = 0;
         self.watchdog.preempted();
-        let soon = self.now + WAY;
+        let soon = self.time.now() + WAY;
         self.hold(id, Wait::Spin, Some(soon));
         Led::Waits
     }
 
     /// Leads a thread over so many instructions.
     fn lead(&self, id: ThreadId, instructions: usize) -> Result<Led, Error> {
-        let tid = self.threads[&id].tid;
+        let tid = self.tasks.threads[&id].tid;
         let mut left = instructions;
         while left > 0 {
             survives(sys::run(tid, Until::Step, 0))?;
@@ -265,10 +269,10 @@ impl Engine {
 
     /// Whether anything but the thread itself can change what it sees: another thread of its node, or a timer's signal.
     fn others_matter(&self, id: ThreadId) -> bool {
-        let thread = &self.threads[&id];
+        let thread = &self.tasks.threads[&id];
         let acts = |wait: &Option<Wait>| !matches!(wait, Some(Wait::Child | Wait::Borrower(_)));
-        let others = self.node_threads(thread.node).any(|(other, thread)| other != id && acts(&thread.wait));
-        others || !self.processes[&thread.process].timers.is_empty()
+        let others = self.tasks.node_threads(thread.node).any(|(other, thread)| other != id && acts(&thread.wait));
+        others || !self.tasks.processes[&thread.process].timers.is_empty()
     }
 }
 

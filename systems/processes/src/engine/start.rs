@@ -2,7 +2,7 @@
 
 use std::fs::File;
 use std::io;
-use std::os::fd::{AsRawFd, OwnedFd};
+use std::os::fd::OwnedFd;
 use std::os::unix::fs::MetadataExt;
 use std::process::{Command, Stdio};
 
@@ -19,12 +19,11 @@ use seccompiler::{
 use crate::engine::Engine;
 use crate::engine::direct::allowed;
 use crate::engine::memory::Memory;
-use crate::engine::processor::{self, CLOCK_FUNCTIONS, CODE, PAGE, SYSCALL};
+use crate::engine::processor::{self, CODE, PAGE, SYSCALL};
 use crate::engine::routes::KERNEL;
 use crate::engine::sys::{self, Exit, Image, PAGE_FD, Stop, Surroundings, UNTRACED_EXIT, Until};
 use crate::engine::talk::Talk;
 use crate::engine::tasks::{Process, ProcessId, Thread, ThreadId};
-use crate::engine::vdso::functions;
 use crate::error::Error;
 use crate::program::{NodeId, Program};
 
@@ -60,7 +59,8 @@ impl Engine {
             command.stdin(Stdio::null()).stdout(log);
             None
         };
-        let (page, line, file_size_bytes) = (at.clock.page(), self.line.1.as_raw_fd(), self.bounds.written_bytes);
+        let (page, line, file_size_bytes) =
+            (at.clock.page(), self.descriptor_channel.sender(), self.bounds.written_bytes);
         let image = Image::new(program, launch).map_err(failed)?;
         let filter = filter(&image).map_err(failed)?;
         let folder = File::open(&self.nodes[node.0].folder).map_err(failed)?.into();
@@ -92,25 +92,24 @@ impl Engine {
             | Options::PTRACE_O_TRACEEXEC;
         ptrace::setoptions(pid, options).map_err(Error::system("tracing a program"))?;
         let entry = ptrace::getregs(pid).map_err(Error::system("reading registers"))?;
-        self.births += 1;
-        let (id, process) = (ThreadId(self.births), ProcessId(self.births));
+        let id = self.tasks.allocate_id();
+        let process = ProcessId(id.0);
         let at = &mut self.nodes[node.0];
         at.last_number += 2;
         at.main = Some(process);
         let (number, file) =
             (at.last_number, program.path.file_name().unwrap_or_default().to_string_lossy().into_owned());
         self.watchdog.watch(pid, node, &file);
-        self.processes.insert(process, Process::new(pid, number, node, self.now, file));
-        self.threads.insert(id, Thread::new(pid, number, process, node, entry));
-        self.tids.insert(pid, id);
-        self.runnable.insert(id);
+        self.tasks.processes.insert(process, Process::new(pid, number, node, self.time.now(), file));
+        self.tasks.insert_thread(id, Thread::new(pid, number, process, node, entry));
+        self.run_queue.insert(id);
 
         self.prepare(id)
     }
 
     /// Gives a program that was just loaded its clock, and random numbers of the run's seed.
     pub(crate) fn prepare(&mut self, id: ThreadId) -> Result<(), Error> {
-        let Thread { tid, node, .. } = self.threads[&id];
+        let Thread { tid, node, .. } = self.tasks.threads[&id];
         let memory = Memory(tid);
         let trouble = || Error::system("preparing a program");
         for (address, access, offset) in
@@ -127,22 +126,8 @@ impl Engine {
                     let bytes = crate::engine::random::bytes(&mut self.nodes[node.0].random, 16);
                     memory.write(value, &bytes).map_err(trouble())?;
                 }
-                libc::AT_SYSINFO_EHDR => self.replace_clock(tid, value).map_err(trouble())?,
+                libc::AT_SYSINFO_EHDR => self.vdso.redirect_clock_functions(tid, value).map_err(trouble())?,
                 _ => {}
-            }
-        }
-        Ok(())
-    }
-
-    /// Makes the functions of the vDSO jump to the engine's.
-    fn replace_clock(&mut self, tid: Pid, base: u64) -> Result<(), Errno> {
-        if self.clock_functions.is_none() {
-            self.clock_functions = Some(functions(Memory(tid), base)?);
-        }
-        let known = self.clock_functions.as_ref().expect("the field was set above");
-        for (name, offset) in CLOCK_FUNCTIONS {
-            if let Some(place) = known.get(name) {
-                poke(tid, base + place, &processor::jump(CODE + offset))?;
             }
         }
         Ok(())

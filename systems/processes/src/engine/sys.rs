@@ -7,8 +7,8 @@
 use std::cell::Cell;
 use std::ffi::CString;
 use std::fs::File;
-use std::io;
-use std::os::fd::{AsRawFd, FromRawFd, OwnedFd, RawFd};
+use std::io::{self, IoSliceMut};
+use std::os::fd::{AsRawFd, BorrowedFd, FromRawFd, OwnedFd, RawFd};
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::process::CommandExt;
 use std::process::Command;
@@ -20,6 +20,7 @@ use nix::errno::Errno;
 use nix::fcntl::{FcntlArg, SealFlag, fcntl};
 use nix::libc;
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
+use nix::sys::socket::{ControlMessageOwned, MsgFlags, recvmsg};
 use nix::unistd::Pid;
 use seccompiler::BpfProgram;
 
@@ -241,9 +242,29 @@ pub(crate) fn set_breakpoints(thread: Pid, places: &[u64]) {
     set(7, (0..places.len()).map(|register| 1 << (2 * register)).sum());
 }
 
-/// Owns a descriptor that just came in by `SCM_RIGHTS`.
-pub(crate) fn own(received: RawFd) -> OwnedFd {
-    // SAFETY: the kernel made it for this message, and nobody else knows its number.
+/// Receives one message from a Unix socket without blocking, and returns the descriptor that it passes by `SCM_RIGHTS`.
+///
+/// Returns `None` unless the message passes exactly one descriptor.
+pub(crate) fn receive_descriptor(socket: BorrowedFd) -> Result<Option<OwnedFd>, Errno> {
+    let mut byte = [0];
+    let mut buffers = [IoSliceMut::new(&mut byte)];
+    let mut control = nix::cmsg_space!(RawFd);
+    let flags = MsgFlags::MSG_DONTWAIT | MsgFlags::MSG_CMSG_CLOEXEC;
+    let message = recvmsg::<()>(socket.as_raw_fd(), &mut buffers, Some(&mut control), flags)?;
+    let Some(ControlMessageOwned::ScmRights(numbers)) = message.cmsgs()?.next() else { return Ok(None) };
+    // SAFETY: `recvmsg` has just opened each of these descriptors in this process. nix does not close them, and each
+    // number is converted only once.
+    let mut descriptors: Vec<OwnedFd> = numbers.into_iter().map(|number| unsafe { own(number) }).collect();
+    Ok(descriptors.pop().filter(|_| descriptors.is_empty()))
+}
+
+/// Takes ownership of a descriptor that was received by `SCM_RIGHTS`.
+///
+/// # Safety
+///
+/// `received` must be an open descriptor that nothing else owns. No other code may use or close it afterward.
+unsafe fn own(received: RawFd) -> OwnedFd {
+    // SAFETY: the caller guarantees that the descriptor is open and has no other owner.
     unsafe { OwnedFd::from_raw_fd(received) }
 }
 

@@ -83,7 +83,7 @@ impl Engine {
             return Ok(Action::Kernel);
         }
         let mut related = Vec::new();
-        for (&id, process) in self.processes.iter().filter(|(_, process)| process.node == call.node) {
+        for (&id, process) in self.tasks.processes.iter().filter(|(_, process)| process.node == call.node) {
             let is_related = |known: &Descriptor| (known.kind, known.inode, known.event_id) == (kind, inode, event_id);
             related.extend(process.descriptors.iter().filter(|(_, known)| is_related(known)).map(|(&fd, _)| (id, fd)));
         }
@@ -92,7 +92,7 @@ impl Engine {
         let asks_kernel = kind != Kind::Socket && related.len() > 1;
         let result = asks_kernel.then(|| self.call_first(call, call.number.id() as u64, call.args)).transpose()?;
         for (id, number) in related {
-            let process = self.processes.get_mut(&id).expect("no process has run since it was listed");
+            let process = self.tasks.processes.get_mut(&id).expect("no process has run since it was listed");
             let tid = if id == call.process { call.tid } else { process.pid };
             let flags = asks_kernel.then(|| read_fdinfo(tid, number).ok()).flatten().map(|found| found.flags);
             let on = flags.map_or(on, |flags| flags & libc::O_NONBLOCK != 0);
@@ -122,9 +122,9 @@ impl Engine {
             return Ok(Action::Then(call.entry, After::Follow(told_owner)));
         }
         let number = if command == F_SETOWN_EX { memory.half(call.args[2] + 4)? as i32 } else { call.int(2) };
-        let owner = if number > 0 { self.known_process(call.node, number)? } else { call.process };
-        self.owners.insert(owner);
-        let pid = self.processes[&owner].pid.as_raw() as u64;
+        let owner = if number > 0 { self.tasks.find_process(call.node, number)? } else { call.process };
+        self.signals.add_io_owner(owner);
+        let pid = self.tasks.processes[&owner].pid.as_raw() as u64;
         let named = call.with(|args| (args[1], args[2]) = (libc::F_SETOWN as u64, pid));
         Ok(Action::Then(named, After::Restore))
     }

@@ -78,12 +78,12 @@ impl Engine {
                 if clock & OF_A_THREAD == 0 { libc::CLOCK_PROCESS_CPUTIME_ID } else { libc::CLOCK_THREAD_CPUTIME_ID };
             return Ok(self.node(call).clock.read(if clock < 0 { own } else { clock }));
         }
-        let thread = self.node_threads(call.node).find(|(_, thread)| thread.number == number);
+        let thread = self.tasks.node_threads(call.node).find(|(_, thread)| thread.number == number);
         let (id, thread) = thread.ok_or(Errno::EINVAL)?;
         if id == call.thread || clock & OF_A_THREAD == 0 && thread.process == call.process {
             return self.read_clock(call, !0 << 3 | clock & 7);
         }
-        Ok(if clock & OF_A_THREAD == 0 { self.processes[&thread.process].used } else { thread.used })
+        Ok(if clock & OF_A_THREAD == 0 { self.tasks.processes[&thread.process].used } else { thread.used })
     }
 
     /// How long the caller waits until this clock shows `time`. If that tells the date, the wait ends when it is set to a later one.

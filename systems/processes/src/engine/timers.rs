@@ -161,21 +161,14 @@ impl Engine {
     }
 
     fn rings_at(&mut self, call: &Call, timer: &Timer, wait: Duration) -> Duration {
-        self.note_timer(wait);
+        self.time.record_timeout(wait);
         self.time_of(call, timer).saturating_add(wait).saturating_add(LATE)
     }
 
     /// How often programs have set a timer, or bounded a wait, to each multiple of half a second up to thirty: such times are what people
     /// write into configurations.
     pub fn timers_set(&self) -> BTreeMap<Duration, u64> {
-        self.timers_set.clone()
-    }
-
-    pub(crate) fn note_timer(&mut self, wait: Duration) {
-        let ms = u64::try_from(wait.as_millis()).unwrap_or(u64::MAX).saturating_add(2);
-        if ms % 500 <= 4 && (1..=60).contains(&(ms / 500)) {
-            *self.timers_set.entry(Duration::from_millis(ms / 500 * 500)).or_default() += 1;
-        }
+        self.time.timeout_counts().clone()
     }
 
     fn left(&mut self, call: &Call, number: i32) -> Duration {
@@ -213,16 +206,16 @@ impl Engine {
 
     /// When the next one rings on a node that isn't paused.
     pub(crate) fn next_alarm(&self) -> Option<Duration> {
-        let running = self.processes.values().filter(|process| !self.nodes[process.node.0].paused);
+        let running = self.tasks.processes.values().filter(|process| !self.nodes[process.node.0].paused);
         let timers = running.flat_map(|process| process.timers.values());
         timers.filter(|timer| !timer.of_processor()).filter_map(|timer| timer.at).min()
     }
 
     /// Rings all that are due.
     pub(crate) fn ring_alarms(&mut self) {
-        let now = self.now;
+        let now = self.time.now();
         let mut due: Vec<(Duration, ProcessId, i32)> = Vec::new();
-        for (&id, process) in self.processes.iter().filter(|(_, process)| !self.nodes[process.node.0].paused) {
+        for (&id, process) in self.tasks.processes.iter().filter(|(_, process)| !self.nodes[process.node.0].paused) {
             for (&number, timer) in process.timers.iter().filter(|(_, timer)| !timer.of_processor()) {
                 due.extend(timer.at.filter(|&at| at <= now).map(|at| (at, id, number)));
             }
@@ -235,7 +228,7 @@ impl Engine {
 
     /// Rings those that wait until a process has used the processor for so long.
     pub(crate) fn ring_by_use(&mut self, id: ProcessId) {
-        let Some(process) = self.processes.get(&id).filter(|process| !process.timers.is_empty()) else { return };
+        let Some(process) = self.tasks.processes.get(&id).filter(|process| !process.timers.is_empty()) else { return };
         let used = process.used;
         let timers = process.timers.iter().filter(|(_, timer)| timer.of_processor());
         let due: Vec<i32> =
@@ -246,7 +239,7 @@ impl Engine {
     }
 
     fn ring(&mut self, id: ProcessId, number: i32, now: Duration) {
-        let process = self.processes.get_mut(&id).expect("no thread has run since the timer was listed");
+        let process = self.tasks.processes.get_mut(&id).expect("no thread has run since the timer was listed");
         let timer = process.timers.get_mut(&number).expect("no thread has run since the timer was listed");
         // One that nobody could take in time has rung several times.
         let (due, every) = (timer.at.unwrap_or(now), timer.every.max(LATE));
@@ -263,7 +256,7 @@ impl Engine {
 
     /// Makes the descriptor of a timer ready.
     fn raise_count(&mut self, id: ProcessId, number: i32, rings: u64) {
-        let process = &self.processes[&id];
+        let process = &self.tasks.processes[&id];
         if let Some(EventFile { copy, .. }) = process.event_files.get(&(number - DESCRIPTORS)) {
             // It fails when the program has not read for 2^64 rings.
             let _ = nix::unistd::write(copy, &rings.to_le_bytes());
@@ -273,7 +266,7 @@ impl Engine {
 
     /// Sends the signal of a timer, unless the last one still waits to be taken: then that one counts this.
     fn send_ring(&mut self, id: ProcessId, number: i32, rings: i32) {
-        let process = self.processes.get_mut(&id).expect("no thread has run since the timer was listed");
+        let process = self.tasks.processes.get_mut(&id).expect("no thread has run since the timer was listed");
         let timer = process.timers.get_mut(&number).expect("no thread has run since the timer was listed");
         if let Some(overruns) = timer.untaken.as_mut().filter(|_| number >= 0) {
             *overruns = overruns.saturating_add(rings);
@@ -284,15 +277,16 @@ impl Engine {
         if ALARMS.contains(&number) {
             sys::signal(process.pid, timer.signal);
         } else {
-            let thread = timer.thread.and_then(|thread| self.real_thread(self.processes[&id].node, thread).ok());
-            sys::queue(self.processes[&id].pid, thread, &Siginfo::of_timer(timer.signal, number, timer.value));
+            let thread =
+                timer.thread.and_then(|thread| self.tasks.host_tid(self.tasks.processes[&id].node, thread).ok());
+            sys::queue(self.tasks.processes[&id].pid, thread, &Siginfo::of_timer(timer.signal, number, timer.value));
         }
-        self.signalled.insert(id);
+        self.signals.mark(id);
     }
 
     /// A program takes the signal of a timer. Says how often the timer rang meanwhile.
     pub(crate) fn timer_signal_taken(&mut self, process: ProcessId, number: i32) -> i32 {
-        let timers = self.processes.get_mut(&process).map(|process| &mut process.timers);
+        let timers = self.tasks.processes.get_mut(&process).map(|process| &mut process.timers);
         let Some(timer) = timers.and_then(|timers| timers.get_mut(&number)) else { return 0 };
         timer.overruns = timer.untaken.take().unwrap_or_default();
         timer.overruns
@@ -300,16 +294,15 @@ impl Engine {
 
     /// The wall clock of a node was set: what waits until a point on it follows.
     pub(crate) fn follow_clock(&mut self, node: NodeId) {
-        let moved: Vec<_> = self.node_threads(node).filter_map(|(id, thread)| Some((id, thread.wall?))).collect();
+        let moved: Vec<_> = self.tasks.node_threads(node).filter_map(|(id, thread)| Some((id, thread.wall?))).collect();
         for (id, wall) in moved {
             let at = self.nodes[node.0].clock.at(libc::CLOCK_REALTIME, wall) + LATE;
             let before = self.thread(id).deadline.replace(at);
-            before.map(|before| self.deadlines.remove(&(before, id)));
-            self.deadlines.insert((at, id));
+            self.wait_queues.move_deadline(id, before, at);
         }
         let clock = &self.nodes[node.0].clock;
         let mut cancelled = Vec::new();
-        for (&id, process) in self.processes.iter_mut().filter(|(_, process)| process.node == node) {
+        for (&id, process) in self.tasks.processes.iter_mut().filter(|(_, process)| process.node == node) {
             for (&number, timer) in &mut process.timers {
                 if let Some(wall) = timer.wall {
                     timer.at = Some(clock.at(libc::CLOCK_REALTIME, wall) + LATE);
@@ -327,7 +320,8 @@ impl Engine {
 
     /// Whether the timer behind a descriptor was cancelled since its clock was set: the next read says so, once.
     pub(crate) fn take_cancelled(&mut self, process: ProcessId, home: i32) -> bool {
-        let timer = self.processes.get_mut(&process).and_then(|process| process.timers.get_mut(&(DESCRIPTORS + home)));
+        let timer =
+            self.tasks.processes.get_mut(&process).and_then(|process| process.timers.get_mut(&(DESCRIPTORS + home)));
         timer.is_some_and(|timer| std::mem::take(&mut timer.cancelled))
     }
 }

@@ -13,7 +13,7 @@ use crate::engine::direct::is_in_stub;
 use crate::engine::processor::{self, Registers};
 use crate::engine::spinning::Led;
 use crate::engine::sys::{self, Stop, Until};
-use crate::engine::tasks::{Next, ProcessId, Thread, ThreadId, Wait};
+use crate::engine::tasks::{Next, Thread, ThreadId, Wait};
 use crate::error::Error;
 use crate::program::NodeId;
 
@@ -28,7 +28,7 @@ pub(super) const MOMENT: Duration = Duration::from_millis(1);
 impl Engine {
     /// Lets a thread run, and counts the time that passed on its node as its own use of the processor.
     pub(crate) fn turn(&mut self, id: ThreadId) -> Result<(), Error> {
-        let Thread { node, process, used, .. } = self.threads[&id];
+        let Thread { node, process, used, .. } = self.tasks.threads[&id];
         let mut stop = None;
         if let Some(spin) = self.thread(id).spin.take() {
             match self.look_at_spin(id, spin)? {
@@ -39,13 +39,13 @@ impl Engine {
         }
         let at = &mut self.nodes[node.0];
         (at.may_be_ready, at.ran) = (true, true);
-        at.clock.set(self.now);
-        at.clock.set_used(self.processes[&process].used, used);
+        at.clock.set(self.time.now());
+        at.clock.set_used(self.tasks.processes[&process].used, used);
         let began = at.clock.since_start();
-        self.turn_began = began;
+        self.time.turn_began = began;
         let turned = self.take_turn(id, stop);
         let passed = self.nodes[node.0].clock.since_start().saturating_sub(began);
-        self.count_used(process, id, passed);
+        self.tasks.charge_cpu_time(process, id, passed);
         self.ring_by_use(process);
         turned
     }
@@ -53,23 +53,14 @@ impl Engine {
     /// The time that a node's programs see, and how much of it passed in this turn.
     pub(super) fn passed(&self, node: NodeId) -> (Duration, Duration) {
         let shown = self.nodes[node.0].clock.since_start();
-        (shown, shown.saturating_sub(self.turn_began))
-    }
-
-    pub(super) fn count_used(&mut self, process: ProcessId, id: ThreadId, time: Duration) {
-        if let Some(process) = self.processes.get_mut(&process) {
-            process.used += time;
-        }
-        if let Some(thread) = self.threads.get_mut(&id) {
-            thread.used += time;
-        }
+        (shown, shown.saturating_sub(self.time.turn_began))
     }
 
     /// Until the thread waits. It may have stopped already.
     fn take_turn(&mut self, id: ThreadId, stop: Option<(Pid, Stop)>) -> Result<(), Error> {
         let mut seen = stop;
         self.confirm_approval(id);
-        if matches!(self.threads[&id].next, Next::HandleAgain) {
+        if matches!(self.tasks.threads[&id].next, Next::HandleAgain) {
             let thread = self.thread(id);
             thread.next = Next::Resume;
             let entry = thread.entry;
@@ -79,14 +70,14 @@ impl Engine {
                 thread.waited_until = None;
                 if !goes_on && std::mem::take(&mut thread.has_signal) {
                     let process = thread.process;
-                    self.signalled.insert(process);
+                    self.signals.mark(process);
                 }
             }
             if !goes_on {
                 return Ok(());
             }
         }
-        self.watchdog.runs(self.processes[&self.threads[&id].process].pid);
+        self.watchdog.runs(self.tasks.processes[&self.tasks.threads[&id].process].pid);
         let mut calls = 0;
         if seen.is_none() {
             self.go_on(id, calls)?;
@@ -94,9 +85,9 @@ impl Engine {
         loop {
             let (tid, stop) = match seen.take() {
                 Some(stop) => stop,
-                None => sys::wait(self.sure_to_stop(id)).map_err(Error::system("waiting for a program"))?,
+                None => sys::wait(self.tasks.waitpid_target(id)).map_err(Error::system("waiting for a program"))?,
             };
-            if stop == Stop::Signal(libc::SIGSTOP) && tid == self.threads[&id].tid {
+            if stop == Stop::Signal(libc::SIGSTOP) && tid == self.tasks.threads[&id].tid {
                 let Some(silent_for) = self.watchdog.stopped(false).filter(|_| self.may_inspect(id)) else {
                     self.run_thread(id, 0)?;
                     continue;
@@ -117,8 +108,8 @@ impl Engine {
                 _ => true,
             };
             let was_asked = self.watchdog.stopped(by_itself).is_some();
-            let Some(&stopped) = self.tids.get(&tid) else {
-                self.unborn.insert(tid);
+            let Some(stopped) = self.tasks.id_of(tid) else {
+                self.tasks.record_early_stop(tid);
                 continue;
             };
             let stopped = if matches!(stop, Stop::Event(libc::PTRACE_EVENT_EXEC)) && stopped != id {
@@ -138,7 +129,7 @@ impl Engine {
                 }
                 continue;
             }
-            if matches!(stop, Stop::Ended(_)) && self.ends_others(id, stopped) {
+            if matches!(stop, Stop::Ended(_)) && self.tasks.is_killed_by_exec(id, stopped) {
                 self.bury(stopped);
                 continue;
             }
@@ -160,24 +151,16 @@ impl Engine {
         }
     }
 
-    /// The thread whose turn it is, if it surely stops next: the kernel then need not look through all threads. It tells the end of the
-    /// first thread of a process only after that of the others, and one that becomes another program may get another number.
-    fn sure_to_stop(&self, id: ThreadId) -> Option<Pid> {
-        let Thread { tid, process, entry, .. } = &self.threads[&id];
-        let execs = [libc::SYS_execve, libc::SYS_execveat].contains(&(entry.orig_rax as i64));
-        (self.processes[process].pid != *tid && !execs).then_some(*tid)
-    }
-
     /// A thread calls the system just when the watchdog asks it to stop: the signal for that is still to come, and would interrupt the call.
     /// So it comes first, and the thread makes the call once more. Says where it stops then.
     fn call_undisturbed(&mut self, id: ThreadId) -> Result<Option<(Pid, Stop)>, Error> {
-        let tid = self.threads[&id].tid;
+        let tid = self.tasks.threads[&id].tid;
         if let Some(entry) = registers(tid)? {
             survives(ptrace::setregs(tid, processor::again(&entry)))?;
         }
         loop {
             survives(sys::run(tid, Until::Stop, 0))?;
-            match sys::wait(self.sure_to_stop(id)).map_err(Error::system("waiting for a program"))? {
+            match sys::wait(self.tasks.waitpid_target(id)).map_err(Error::system("waiting for a program"))? {
                 (of, Stop::Signal(libc::SIGSTOP)) if of == tid => {}
                 stopped => return Ok(Some(stopped)),
             }
@@ -189,20 +172,20 @@ impl Engine {
         Ok(match stop {
             Stop::Ended(exit) => {
                 self.ended(stopped, exit)?;
-                stopped != id && self.threads.contains_key(&id)
+                stopped != id && self.tasks.threads.contains_key(&id)
             }
             Stop::Event(libc::PTRACE_EVENT_SECCOMP) => {
                 if calls == CALLS {
                     self.lets_others_run(id);
                 }
                 // What the engine has changed of a call holds only until another thread runs.
-                self.called(id)? && (calls < CALLS || self.threads[&id].after.is_some())
+                self.called(id)? && (calls < CALLS || self.tasks.threads[&id].after.is_some())
             }
             Stop::CallEnds if std::mem::take(&mut self.thread(id).in_long_call) => true,
             Stop::CallEnds => {
                 self.call_ended(id)?;
                 // Who takes a signal runs before others.
-                self.signalled.is_empty() && self.threads.get(&id).is_some_and(|thread| thread.wait.is_none())
+                !self.signals.has_marked() && self.tasks.threads.get(&id).is_some_and(|thread| thread.wait.is_none())
             }
             Stop::Event(event) => self.happened(id, event)?,
             Stop::Signal(signal) => {
@@ -210,7 +193,7 @@ impl Engine {
                 if trapped.is_none() {
                     self.signal_came(id, signal)?;
                 }
-                trapped.unwrap_or_else(|| self.threads[&id].wait.is_none())
+                trapped.unwrap_or_else(|| self.tasks.threads[&id].wait.is_none())
             }
         })
     }
@@ -220,12 +203,12 @@ impl Engine {
     /// `interleave` counts each instruction of a followed thread, and a stub for direct calls may be halfway through updating its counters.
     fn may_inspect(&self, id: ThreadId) -> bool {
         !self.is_followed(id)
-            && ptrace::getregs(self.threads[&id].tid).is_ok_and(|registers| !is_in_stub(registers.rip))
+            && ptrace::getregs(self.tasks.threads[&id].tid).is_ok_and(|registers| !is_in_stub(registers.rip))
     }
 
     /// How many calls the thread made without a stop since it went on.
     fn count_direct(&mut self, id: ThreadId) -> u32 {
-        let node = self.threads[&id].node;
+        let node = self.tasks.threads[&id].node;
         let calls = self.take_direct(id);
         if calls > 0 {
             self.nodes[node.0].calls += calls;
@@ -253,18 +236,18 @@ impl Engine {
             let registers = processor::answered(&thread.entry, value);
             survives(ptrace::setregs(tid, registers))?;
         }
-        if !self.processes[&self.threads[&id].process].spins.is_empty() {
+        if !self.tasks.processes[&self.tasks.threads[&id].process].spins.is_empty() {
             self.watch_spins(id)?;
         }
-        let node = self.threads[&id].node;
+        let node = self.tasks.threads[&id].node;
         let most = (CALLS - 1).saturating_sub(calls).min(CALLS_AT_ONCE.saturating_sub(self.nodes[node.0].calls));
-        self.grant(id, most, self.turn_began + MOMENT);
+        self.grant(id, most, self.time.turn_began + MOMENT);
         self.run_thread(id, signal)
     }
 
     /// Resumes a thread with this signal, or with none if it is 0.
     fn run_thread(&mut self, id: ThreadId, signal: i32) -> Result<(), Error> {
-        let thread = &self.threads[&id];
+        let thread = &self.tasks.threads[&id];
         let until = if thread.after.is_some() || thread.in_long_call {
             Until::CallEnds
         } else if self.is_followed(id) {
@@ -278,7 +261,7 @@ impl Engine {
 
     /// A signal arrives, or the program read the time stamp counter, which is made to fail.
     fn signal_came(&mut self, id: ThreadId, signal: i32) -> Result<(), Error> {
-        let thread = &self.threads[&id];
+        let thread = &self.tasks.threads[&id];
         let tid = thread.tid;
         if signal == libc::SIGSEGV {
             let Some(registers) = registers(tid)? else { return Ok(()) };
@@ -291,7 +274,7 @@ impl Engine {
                 read.ok().and_then(|instruction| processor::counter_read(&registers, instruction, counter))
             {
                 // Who reads it in a loop waits for time to pass.
-                let (shown, passed) = self.passed(self.threads[&id].node);
+                let (shown, passed) = self.passed(self.tasks.threads[&id].node);
                 if passed >= MOMENT {
                     self.hold(id, Wait::Spin, Some(shown));
                 }

@@ -3,37 +3,55 @@
 use std::collections::BTreeMap;
 
 use nix::errno::Errno;
+use nix::unistd::Pid;
+use object::LittleEndian;
+use object::elf::{FileHeader64, SHT_DYNSYM};
+use object::read::elf::{FileHeader, Sym};
 
 use crate::engine::memory::Memory;
+use crate::engine::processor::{self, CLOCK_FUNCTIONS, CODE};
+use crate::engine::start::poke;
 
-/// The places of all functions from the start of the library at `base`, as its ELF headers say: see elf(5).
-pub(crate) fn functions(memory: Memory, base: u64) -> Result<BTreeMap<String, u64>, Errno> {
-    const DYNAMIC: u32 = 2;
-    const STRINGS: u64 = 5;
-    const SYMBOLS: u64 = 6;
-    let headers = base + memory.word(base + 32)?;
-    let count = u64::from(u16::from_le_bytes(memory.read(base + 56)?));
-    let (mut strings, mut symbols) = (0, 0);
-    for header in (0..count).map(|index| headers + index * 56) {
-        if memory.half(header)? != DYNAMIC {
-            continue;
-        }
-        let mut entry = base + memory.word(header + 8)?;
-        loop {
-            match memory.word(entry)? {
-                0 => break,
-                STRINGS => strings = base + memory.word(entry + 8)?,
-                SYMBOLS => symbols = base + memory.word(entry + 8)?,
-                _ => {}
+type Header = FileHeader64<LittleEndian>;
+
+/// Patches the vDSO of each new program so that the program reads its node's virtual clock.
+#[derive(Debug, Default)]
+pub(crate) struct Vdso {
+    // The kernel maps the same image into every process, so the symbols are read only from the first program.
+    symbol_offsets: Option<BTreeMap<String, u64>>,
+}
+
+impl Vdso {
+    /// Makes the clock functions of the vDSO at address `base` in a stopped thread jump to the engine's clock code.
+    pub(crate) fn redirect_clock_functions(&mut self, tid: Pid, base: u64) -> Result<(), Errno> {
+        let offsets = match &mut self.symbol_offsets {
+            Some(offsets) => offsets,
+            unread => unread.insert(parse_symbols(&read_image(Memory(tid), base)?).map_err(|_| Errno::ENOEXEC)?),
+        };
+        for (name, replacement) in CLOCK_FUNCTIONS {
+            if let Some(offset) = offsets.get(name) {
+                poke(tid, base + offset, &processor::jump(CODE + replacement))?;
             }
-            entry += 16;
         }
+        Ok(())
     }
-    let mut found = BTreeMap::new();
-    // The table of names follows that of the symbols.
-    for symbol in (symbols..strings).step_by(24) {
-        let name = memory.text(strings + u64::from(memory.half(symbol)?))?;
-        found.insert(String::from_utf8_lossy(&name).into_owned(), memory.word(symbol + 8)?);
+}
+
+/// Copies the vDSO at address `base`. The vDSO is a complete ELF file that ends with its section headers: see vdso(7).
+fn read_image(memory: Memory, base: u64) -> Result<Vec<u8>, Errno> {
+    let bytes = memory.bytes(base, size_of::<Header>())?;
+    let header = Header::parse(&*bytes).map_err(|_| Errno::ENOEXEC)?;
+    let table_bytes = usize::from(header.e_shnum(LittleEndian)) * usize::from(header.e_shentsize(LittleEndian));
+    memory.bytes(base, header.e_shoff(LittleEndian) as usize + table_bytes)
+}
+
+/// Returns the offset of each dynamic symbol from the start of the image.
+fn parse_symbols(image: &[u8]) -> object::Result<BTreeMap<String, u64>> {
+    let symbols = Header::parse(image)?.sections(LittleEndian, image)?.symbols(LittleEndian, image, SHT_DYNSYM)?;
+    let mut offsets = BTreeMap::new();
+    for symbol in symbols.iter() {
+        let name = symbols.symbol_name(LittleEndian, symbol)?;
+        offsets.insert(String::from_utf8_lossy(name).into_owned(), symbol.st_value(LittleEndian));
     }
-    Ok(found)
+    Ok(offsets)
 }

@@ -24,7 +24,7 @@ fn end_of(script: &str, silence: Duration) -> Option<String> {
         let next = engine.next_timer().expect("the program goes on until it is ended");
         engine.advance_to(next);
     };
-    let pids: Vec<_> = engine.processes.values().map(|process| process.pid).collect();
+    let pids: Vec<_> = engine.tasks.processes.values().map(|process| process.pid).collect();
     drop(engine);
     assert!(pids.iter().all(|pid| is_zombie(pid.as_raw())));
     Some(error.to_string())
@@ -125,7 +125,7 @@ fn no_program_survives_an_engine_that_is_killed() {
         let script = "import os, time; os.fork(); time.sleep(1000)";
         engine.start(node, &Program::new(python).args(["-c", script])).unwrap();
         engine.run().unwrap();
-        let pids = engine.processes.values().map(|process| process.pid.to_string()).collect::<Vec<_>>();
+        let pids = engine.tasks.processes.values().map(|process| process.pid.to_string()).collect::<Vec<_>>();
         std::fs::write(Path::new(&folder).join("part"), pids.join(" ")).unwrap();
         std::fs::rename(Path::new(&folder).join("part"), Path::new(&folder).join("pids")).unwrap();
         loop {

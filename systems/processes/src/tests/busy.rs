@@ -52,8 +52,10 @@ print(ctypes.CDLL(None).epoll_wait(poll.fileno(), ctypes.create_string_buffer(12
     engine.start(node, &Program::new(python).args(["-u", "-c", script])).unwrap();
     assert_eq!(engine.run().unwrap(), []);
     // The signal is there, and the thread waits, when another signal makes the engine look who takes it.
-    engine.threads.values().for_each(|thread| stop(thread.tid));
-    engine.signalled = engine.processes.keys().copied().collect();
+    engine.tasks.threads.values().for_each(|thread| stop(thread.tid));
+    for process in engine.tasks.processes.keys().copied().collect::<Vec<_>>() {
+        engine.signals.mark(process);
+    }
     while engine.is_running(node) {
         engine.run().unwrap();
         let next = engine.next_timer().unwrap_or(engine.now());

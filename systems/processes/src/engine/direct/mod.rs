@@ -67,8 +67,8 @@ pub(crate) struct Grant {
 impl Engine {
     /// A thread goes on: says to its program how many calls need no stop. The next one after `most` has to be seen.
     pub(crate) fn grant(&mut self, id: ThreadId, most: u32, until: Duration) {
-        let (node, of) = (self.threads[&id].node, self.threads[&id].process);
-        let process = self.processes.get_mut(&of).expect("a live thread has a live process");
+        let (node, of) = (self.tasks.threads[&id].node, self.tasks.threads[&id].process);
+        let process = self.tasks.processes.get_mut(&of).expect("a live thread has a live process");
         if process.sites.changed.is_empty() {
             return;
         }
@@ -88,21 +88,21 @@ impl Engine {
             at.clock.show_direct(&bits);
         }
         at.direct.calls = if is_free { u64::from(most) } else { 0 };
-        let looks = FREE_LOOKS.saturating_sub(self.threads[&id].empty_looks);
-        at.clock.show_numbers(self.threads[&id].number, process.number);
+        let looks = FREE_LOOKS.saturating_sub(self.tasks.threads[&id].empty_looks);
+        at.clock.show_numbers(self.tasks.threads[&id].number, process.number);
         at.clock.grant(at.direct.calls, looks, self.sockets.loopback.is_busy(node), until);
     }
 
     /// How many calls a thread made without a stop since it went on.
     pub(crate) fn take_direct(&mut self, id: ThreadId) -> u32 {
-        let Thread { node, process, .. } = self.threads[&id];
+        let Thread { node, process, .. } = self.tasks.threads[&id];
         let at = &mut self.nodes[node.0];
         let granted = std::mem::take(&mut at.direct.calls);
         if granted == 0 {
             return 0;
         }
         if let Some(closed) = at.clock.take_closed() {
-            self.processes.get_mut(&process).map(|process| process.descriptors.remove(&closed));
+            self.tasks.processes.get_mut(&process).map(|process| process.descriptors.remove(&closed));
         }
         let (left, looks) = at.clock.take_grant();
         let thread = self.thread(id);
@@ -114,7 +114,7 @@ impl Engine {
 
     /// Whether a call closes a file of which nothing is to be remembered.
     pub(crate) fn closes_direct(&self, call: &Call) -> bool {
-        let known = self.processes[&call.process].descriptors.get(&call.int(0));
+        let known = self.tasks.processes[&call.process].descriptors.get(&call.int(0));
         call.number == S::close
             && known.is_some_and(|known| known.direct && known.kind == Kind::File && known.copy.is_none())
     }
@@ -147,7 +147,7 @@ impl Engine {
         if ![&READS[..], &LOOKS, &OTHERS].into_iter().flatten().any(|call_alone| *call_alone == call.number) {
             return false;
         }
-        let Some(known) = self.processes[&call.process].descriptors.get(&call.int(0)) else { return false };
+        let Some(known) = self.tasks.processes[&call.process].descriptors.get(&call.int(0)) else { return false };
         let is_direct = self.is_direct(known, call.number);
         if is_direct
             && !known.direct
@@ -173,7 +173,7 @@ impl Engine {
 
     /// What is read from this socket next has to be seen.
     pub(crate) fn needs_look(&mut self, inode: u64) {
-        for process in self.processes.values_mut() {
+        for process in self.tasks.processes.values_mut() {
             let direct = process.descriptors.iter().any(|(_, known)| known.direct && known.inode == inode);
             if direct {
                 let same = process.descriptors.values_mut().filter(|known| known.inode == inode);
@@ -186,7 +186,7 @@ impl Engine {
         let (Some(zone), Ok(before)) = (zone_near(site), Memory(call.tid).read::<SITE_BYTES>(site)) else {
             return Ok(None);
         };
-        let sites = &self.processes[&call.process].sites;
+        let sites = &self.tasks.processes[&call.process].sites;
         let (made, known) = (sites.numbers.get(&site).copied(), sites.stubs.get(&zone).copied());
         let purpose = match call.number {
             S::epoll_wait | S::epoll_pwait => Purpose::Look,
@@ -201,7 +201,7 @@ impl Engine {
             return Ok(None);
         }
         let borrows = |wait: &Option<Wait>| matches!(wait, Some(Wait::Borrower(to)) if *to == call.process);
-        if self.threads.values().any(|thread| borrows(&thread.wait)) || self.others_stand_at(call, site) {
+        if self.tasks.threads.values().any(|thread| borrows(&thread.wait)) || self.others_stand_at(call, site) {
             // Later, maybe.
             self.process(call).sites.calls.remove(&site);
             return Ok(None);
@@ -232,7 +232,8 @@ impl Engine {
     /// Whether another thread is in the middle of what a jump would replace.
     fn others_stand_at(&self, call: &Call, site: u64) -> bool {
         let middle = site + 1..site + SITE_BYTES as u64;
-        let mut others = self.threads.iter().filter(|&(&id, other)| other.process == call.process && id != call.thread);
+        let mut others =
+            self.tasks.threads.iter().filter(|&(&id, other)| other.process == call.process && id != call.thread);
         others.any(|(_, other)| ptrace::getregs(other.tid).is_ok_and(|registers| middle.contains(&registers.rip)))
     }
 
@@ -248,8 +249,8 @@ impl Engine {
 
     /// Gives the programs of a node their code back. Who is in a stub comes out of it as always.
     pub(crate) fn restore_sites(&mut self, node: NodeId) -> Result<(), Error> {
-        for (&id, process) in self.processes.iter_mut().filter(|(_, process)| process.node == node) {
-            let Some(thread) = self.threads.values().find(|thread| thread.process == id) else { continue };
+        for (&id, process) in self.tasks.processes.iter_mut().filter(|(_, process)| process.node == node) {
+            let Some(thread) = self.tasks.threads.values().find(|thread| thread.process == id) else { continue };
             process.sites.calls.clear();
             for (site, (before, jump)) in std::mem::take(&mut process.sites.changed) {
                 // A library may have gone since, and another be there.

@@ -20,7 +20,7 @@ impl Engine {
     pub fn lose_power(&mut self, node: NodeId, torn_permille: u16) -> Result<u64, Error> {
         self.kill(node)?;
         self.sockets.lose(node);
-        let now = self.now;
+        let now = self.time.now();
         let node = &mut self.nodes[node.0];
         node.clock.restart(&mut node.random);
         node.ipc = Ipc::default();

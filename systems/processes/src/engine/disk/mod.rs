@@ -96,7 +96,7 @@ impl Engine {
 
     /// What a node's programs did with its disk since the last call.
     pub fn take_disk_use(&mut self, node: NodeId) -> DiskUse {
-        let is_syncing = self.node_threads(node).any(|(_, thread)| matches!(thread.wait, Some(Wait::Disk)));
+        let is_syncing = self.tasks.node_threads(node).any(|(_, thread)| matches!(thread.wait, Some(Wait::Disk)));
         let disk = &mut self.nodes[node.0].disk;
         let (refused_writes, syncs) = (std::mem::take(&mut disk.refused_writes), std::mem::take(&mut disk.syncs));
         DiskUse { refused_writes, syncs, is_syncing }

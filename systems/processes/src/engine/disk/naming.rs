@@ -122,7 +122,7 @@ impl Engine {
 
     /// Sees to what became of the names.
     pub(crate) fn named(&mut self, call: &Call, result: i64) {
-        let (now, wall) = (self.now, self.wall(call));
+        let (now, wall) = (self.time.now(), self.wall(call));
         let node = self.node(call);
         let Some(begun) = node.disk.begun.take() else { return };
         if result < 0 {

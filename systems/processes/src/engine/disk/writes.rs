@@ -81,7 +81,7 @@ impl Engine {
         let appends = flags & libc::O_APPEND != 0 || written & RWF_APPEND != 0;
         let start = if appends { size } else { offset.unwrap_or(position) };
         let mut bytes = start..start.saturating_add(count);
-        let (now, wall) = (self.now, self.wall(call));
+        let (now, wall) = (self.time.now(), self.wall(call));
         let is_full = self.is_full(call, &path);
         let disk = &mut self.node(call).disk;
         let known = disk.files.entry(inode).or_insert_with(|| Content::durable(size));
@@ -112,7 +112,7 @@ impl Engine {
         let takes = call.int(1) & !libc::FALLOC_FL_KEEP_SIZE == 0;
         let path = PathBuf::from(format!("/proc/{}/fd/{number}", call.tid));
         let size = fs::metadata(&path).map_err(|_| Errno::EBADF)?.len();
-        let (now, is_full) = (self.now, self.is_full(call, &path));
+        let (now, is_full) = (self.time.now(), self.is_full(call, &path));
         let disk = &mut self.node(call).disk;
         let known = disk.files.entry(inode).or_insert_with(|| Content::durable(size));
         let end = start.saturating_add(length);

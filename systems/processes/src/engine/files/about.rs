@@ -163,7 +163,7 @@ impl Engine {
             }
             put(bytes, (layout.inode, 8), self.made_up_inode(call));
             layout.put_device(bytes, shown);
-            return layout.put_times(bytes, (Duration::ZERO, self.date), None);
+            return layout.put_times(bytes, (Duration::ZERO, self.time.date()), None);
         }
         let times = self.node(call).disk.inodes.times(inode);
         let kind = get(bytes, (layout.mode, 2)) as u32 & libc::S_IFMT;
@@ -175,12 +175,14 @@ impl Engine {
             put(bytes, layout.links, links);
             put(bytes, (layout.inode, 8), original);
             layout.put_device(bytes, SYSTEM_DISK);
-            return layout.put_times(bytes, (self.began, self.date), times);
+            return layout.put_times(bytes, (self.time.host_start(), self.time.date()), times);
         }
         // What was there before the run has the same inode in the next one.
-        if is_before(time_at(bytes, layout.changed), self.began) && (times.is_none() || !self.is_own_disk(device)) {
+        if is_before(time_at(bytes, layout.changed), self.time.host_start())
+            && (times.is_none() || !self.is_own_disk(device))
+        {
             layout.put_device(bytes, SYSTEM_DISK);
-            return layout.put_times(bytes, (self.began, self.date), None);
+            return layout.put_times(bytes, (self.time.host_start(), self.time.date()), None);
         }
         let disk = &mut self.node(call).disk;
         let links = get(bytes, layout.links).saturating_sub(disk.names.hidden(inode));
@@ -193,7 +195,7 @@ impl Engine {
             _ => DISK,
         };
         layout.put_device(bytes, shown);
-        layout.put_times(bytes, (self.began, self.date), times);
+        layout.put_times(bytes, (self.time.host_start(), self.time.date()), times);
     }
 
     /// Whether the cluster's folder is on this device: on another the same inode is another file.

@@ -19,7 +19,7 @@ impl Engine {
         }
         let registers = self.translated_registers(call)?;
         if matches!(call.number, S::truncate | S::ftruncate) {
-            let (path, now) = (self.real_path_of(call)?, self.now);
+            let (path, now) = (self.real_path_of(call)?, self.time.now());
             self.node(call).disk.resizes(&path, call.args[1], now)?;
         }
         Ok(Action::Then(registers, After::Follow(changed)))

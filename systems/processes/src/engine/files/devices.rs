@@ -36,7 +36,7 @@ impl Engine {
     /// Returns whether a process of the caller's node holds the master side of this pseudoterminal.
     fn has_terminal(&self, call: &Call, index: &str) -> bool {
         let line = format!("tty-index:\t{index}");
-        let processes = self.processes.values().filter(|process| process.node == call.node);
+        let processes = self.tasks.processes.values().filter(|process| process.node == call.node);
         let directories = processes.filter_map(|process| fs::read_dir(format!("/proc/{}/fdinfo", process.pid)).ok());
         let mut descriptions = directories.flatten().flatten().filter_map(|file| fs::read_to_string(file.path()).ok());
         descriptions.any(|description| description.lines().any(|other| other == line))

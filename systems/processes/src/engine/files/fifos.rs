@@ -78,14 +78,14 @@ impl Engine {
         }
         let others = &self.nodes[node.0].disk.fifos.waiting;
         let writes = |(thread, other): (&ThreadId, &Waiting)| {
-            other.writes && other.inode == waiting.inode && self.threads.contains_key(thread)
+            other.writes && other.inode == waiting.inode && self.tasks.threads.contains_key(thread)
         };
         others.iter().any(writes) || self.is_written(node, waiting.inode)
     }
 
     /// Whether a process has a descriptor on which it writes to this FIFO.
     fn is_written(&self, node: NodeId, inode: u64) -> bool {
-        let processes = self.processes.values().filter(|process| process.node == node);
+        let processes = self.tasks.processes.values().filter(|process| process.node == node);
         processes.into_iter().any(|process| {
             // It may be about to end.
             let open = fs::read_dir(format!("/proc/{}/fd", process.pid)).into_iter().flatten().flatten();
@@ -100,7 +100,7 @@ impl Engine {
 
 /// Whether the other end of a FIFO has come that this thread opens.
 fn may_open(engine: &Engine, thread: ThreadId) -> bool {
-    let node = engine.threads[&thread].node;
+    let node = engine.tasks.threads[&thread].node;
     let waiting = engine.nodes[node.0].disk.fifos.waiting.get(&thread);
     waiting.is_none_or(|waiting| engine.has_other_end(node, waiting))
 }

@@ -1,7 +1,6 @@
 //! The standard library of C++ draws `std::random_device` from the processor, where nobody can catch it. Programs get a copy of that library
 //! that finds no such instructions in the processor, and asks the kernel.
 
-use std::collections::BTreeMap;
 use std::fs;
 use std::io;
 use std::ops::Range;
@@ -23,36 +22,33 @@ const NOTHING: [u8; 2] = [0x31, 0xc0];
 /// So far from the instructions that draw numbers the library asks for them.
 const NEAR: Range<i64> = -512..2048;
 
-/// The copies of a run, by the paths of the originals; `None` for one that needs none.
-pub(crate) type Copies = BTreeMap<PathBuf, Option<PathBuf>>;
-
 impl Engine {
     /// The library to open in the place of this one, if it is one that draws numbers by itself.
     pub(super) fn without_own_numbers(&mut self, call: &Call, path: &Path) -> Option<PathBuf> {
         if !path.file_name()?.to_str()?.starts_with(NAME) {
             return None;
         }
-        if !self.libraries.contains_key(path) {
-            let copied = self.copy_library(path).ok().flatten();
-            self.libraries.insert(path.to_owned(), copied);
-        }
-        let copy = self.libraries[path].clone()?;
+        let copy =
+            self.host_files.patched_library(path, |index| copy_library(path, &self.folder, index).ok().flatten())?;
         let (found, wall) = (fs::metadata(&copy).ok()?, self.wall(call));
         self.node(call).disk.inodes.born(found.dev(), found.ino(), wall);
         Some(copy)
     }
+}
 
-    fn copy_library(&self, path: &Path) -> io::Result<Option<PathBuf>> {
-        let mut library = fs::read(path)?;
-        // No program can be run from a folder that was mounted so.
-        let forbidden = statvfs(&self.folder).is_ok_and(|about| about.flags().contains(FsFlags::ST_NOEXEC));
-        if !hide_numbers(&mut library) || forbidden {
-            return Ok(None);
-        }
-        let copy = self.folder.join(".system").join(format!("library-{}", self.libraries.len()));
-        fs::write(&copy, library)?;
-        Ok(Some(copy))
+/// Writes a patched copy of the library at `path` below the cluster's `directory`, and returns the path of the copy.
+///
+/// `index` makes the file name unique. Returns `None` if the library needs no patch or the copy could not be executed.
+fn copy_library(path: &Path, directory: &Path, index: usize) -> io::Result<Option<PathBuf>> {
+    let mut library = fs::read(path)?;
+    // No program can be run from a folder that was mounted so.
+    let forbidden = statvfs(directory).is_ok_and(|about| about.flags().contains(FsFlags::ST_NOEXEC));
+    if !hide_numbers(&mut library) || forbidden {
+        return Ok(None);
     }
+    let copy = directory.join(".system").join(format!("library-{index}"));
+    fs::write(&copy, library)?;
+    Ok(Some(copy))
 }
 
 /// Whether it draws numbers from the processor, and does not any more.

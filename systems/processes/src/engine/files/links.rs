@@ -21,7 +21,7 @@ impl Engine {
 
     /// Returns the target that programs see for a link in `/proc`.
     fn visible_target(&mut self, call: &Call, link: &Path) -> Option<PathBuf> {
-        let (process, thread) = (self.process(call).number, self.threads[&call.thread].number);
+        let (process, thread) = (self.process(call).number, self.tasks.threads[&call.thread].number);
         match link.to_str()? {
             "/proc/self" => return Some(process.to_string().into()),
             "/proc/thread-self" => return Some(format!("{process}/task/{thread}").into()),
@@ -63,7 +63,7 @@ impl Engine {
         for name in real {
             let is_id = visible.as_os_str() == "/proc" || visible.ends_with("task");
             let tid = name.to_str().filter(|_| is_id).and_then(|name| name.parse().ok()).map(Pid::from_raw);
-            match tid.and_then(|tid| self.threads.get(self.tids.get(&tid)?)) {
+            match tid.and_then(|tid| self.tasks.thread_by_tid(tid)) {
                 Some(thread) => visible.push(thread.number.to_string()),
                 None => visible.push(name),
             }

@@ -98,7 +98,7 @@ impl Engine {
             return (!(FOLDER_FD..=LINE_FD).contains(&number)).then_some(name);
         }
         if below.as_os_str().is_empty() || below.ends_with("task") {
-            let thread = self.threads.get(self.tids.get(&Pid::from_raw(number))?)?;
+            let thread = self.tasks.thread_by_tid(Pid::from_raw(number))?;
             return (thread.node == call.node).then(|| thread.number.to_string().into_bytes());
         }
         Some(name)

@@ -66,7 +66,7 @@ fn found(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, Fault> {
     let (memory, owner) = (call.memory(), call.args[2] + OWNER);
     if result == 0 {
         let real = memory.half(owner)? as i32;
-        if let Some(process) = engine.processes.values().find(|process| process.pid.as_raw() == real) {
+        if let Some(process) = engine.tasks.processes.values().find(|process| process.pid.as_raw() == real) {
             memory.write(owner, &process.number.to_le_bytes())?;
         }
     }

@@ -1,9 +1,9 @@
 //! `open`: a file may be made or emptied by it.
 
-use std::fs::{self, File};
-use std::io::{self, Write};
+use std::fs;
+use std::io;
 use std::os::unix::ffi::OsStrExt;
-use std::os::unix::fs::{FileExt, MetadataExt};
+use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
 use nix::errno::Errno;
@@ -19,14 +19,6 @@ use crate::engine::vfs::Access;
 
 /// The directories that contain generated files.
 const SYSTEM_DIRECTORIES: [&str; 3] = ["/proc", "/sys", "/etc"];
-
-/// A file that programs find in the place of the machine's.
-#[derive(Debug)]
-pub(crate) struct MadeUp {
-    inode: u64,
-    file: File,
-    content: String,
-}
 
 /// The offset of the `resolve` flags in the `open_how` argument of `openat2`.
 const RESOLVE_FLAGS: u64 = 16;
@@ -92,21 +84,11 @@ impl Engine {
 
     /// Writes a file that programs find in the place of the machine's, and says its inode.
     fn make_up(&mut self, call: &Call, path: &Path, content: String) -> io::Result<u64> {
-        if let Some(known) = self.made_up.get_mut(path) {
-            if known.content != content {
-                known.file.write_all_at(content.as_bytes(), 0)?;
-                if content.len() != known.content.len() {
-                    known.file.set_len(content.len() as u64)?;
-                }
-                known.content = content;
-            }
-            return Ok(known.inode);
+        if let Some(inode) = self.host_files.update_generated(path, &content)? {
+            return Ok(inode);
         }
-        let mut file = File::create(path)?;
-        file.write_all(content.as_bytes())?;
-        let (found, wall) = (file.metadata()?, self.wall(call));
+        let (found, wall) = (self.host_files.create_generated(path, content)?, self.wall(call));
         self.node(call).disk.inodes.born(found.dev(), found.ino(), wall);
-        self.made_up.insert(path.to_owned(), MadeUp { inode: found.ino(), file, content });
         Ok(found.ino())
     }
 
@@ -129,7 +111,7 @@ impl Engine {
             return Ok(translated.action());
         }
         if !creates && flags & libc::O_TRUNC != 0 {
-            let now = self.now;
+            let now = self.time.now();
             self.node(call).disk.resizes(real, 0, now)?;
         }
         let opened = After::Follow(|engine, call, result| {

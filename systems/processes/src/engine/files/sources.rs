@@ -1,6 +1,6 @@
 //! Records the host files that programs read. A replay can differ if one of these files has changed.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use crate::engine::Engine;
 use crate::engine::vfs::{Layer, Resolved};
@@ -14,16 +14,15 @@ impl Engine {
         let path = &file.logical;
         if file.layer() == Layer::Host
             && file.is_regular_file()
-            && !self.sources.contains(path)
             && !IGNORED.iter().any(|ignored| path.starts_with(ignored))
         {
-            self.sources.insert(path.clone());
+            self.host_files.record_read(path);
         }
     }
 
     /// Returns the host files that programs have opened: executables, libraries, and any other file outside the cluster directory.
     pub fn files_read(&self) -> Vec<PathBuf> {
-        let is_host_file = |path: &&PathBuf| !path.starts_with(&self.folder) && path.is_file();
-        self.sources.iter().filter(is_host_file).cloned().collect()
+        let is_host_file = |path: &&Path| !path.starts_with(&self.folder) && path.is_file();
+        self.host_files.paths_read().filter(is_host_file).map(Path::to_path_buf).collect()
     }
 }

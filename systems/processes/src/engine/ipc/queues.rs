@@ -138,7 +138,7 @@ impl Engine {
 
 /// Whether there is room for what a thread sends, or a message that it wants, or its queue is gone.
 fn may_go_on(engine: &Engine, id: ThreadId) -> bool {
-    let thread = &engine.threads[&id];
+    let thread = &engine.tasks.threads[&id];
     let ipc = &engine.nodes[thread.node.0].ipc;
     let Some(queue) = ipc.waiting.get(&id).and_then(|queue| ipc.queues.all.get(queue)) else { return true };
     let (number, args) = crate::engine::processor::call(&thread.entry);

@@ -91,7 +91,7 @@ impl Engine {
 
     /// Gives back what processes that have ended took.
     fn undo_semaphores(&mut self, call: &Call) {
-        let processes = &self.processes;
+        let processes = &self.tasks.processes;
         for set in self.nodes[call.node.0].ipc.sets.all.values_mut() {
             for semaphore in &mut set.it.semaphores {
                 let (kept, undone) =
@@ -217,7 +217,7 @@ impl Engine {
 
     /// The step for which a thread waits; `None` if it need not.
     fn waiting_step(&self, thread: ThreadId, set: &Set) -> Option<Step> {
-        let thread = self.threads.get(&thread)?;
+        let thread = self.tasks.threads.get(&thread)?;
         let (_, args) = crate::engine::processor::call(&thread.entry);
         let steps = read_steps(crate::engine::memory::Memory(thread.tid), args[1], args[2]).ok()?;
         set.after(&steps).ok()?.err()
@@ -226,10 +226,10 @@ impl Engine {
 
 /// Whether a thread that waits has something to do: all its steps can be made, or its set is gone, or a process has ended that gives back.
 fn may_go_on(engine: &Engine, id: ThreadId) -> bool {
-    let ipc = &engine.nodes[engine.threads[&id].node.0].ipc;
+    let ipc = &engine.nodes[engine.tasks.threads[&id].node.0].ipc;
     let Some(set) = ipc.waiting.get(&id).and_then(|set| ipc.sets.all.get(set)) else { return true };
     let mut undo = set.it.semaphores.iter().flat_map(|semaphore| &semaphore.undo);
-    undo.any(|(process, _)| !engine.processes.contains_key(process)) || engine.waiting_step(id, &set.it).is_none()
+    undo.any(|(process, _)| !engine.tasks.processes.contains_key(process)) || engine.waiting_step(id, &set.it).is_none()
 }
 
 fn steps(call: &Call) -> Result<Vec<Step>, Errno> {

@@ -51,7 +51,7 @@ impl Engine {
         let copy = self.copy(call, call.int(0))?;
         let end = self.sockets.dials(&copy, call.node, inode, from, to)?;
         match (from, to) {
-            _ if self.is_own(call.node, to.ip()) => self.sockets.loopback.open(self.now, call.node, end),
+            _ if self.is_own(call.node, to.ip()) => self.sockets.loopback.open(self.time.now(), call.node, end),
             (SocketAddr::V4(from), SocketAddr::V4(to)) => {
                 self.events.push(Event::Dials { end, node: call.node, from, to });
             }

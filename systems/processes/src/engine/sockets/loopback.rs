@@ -108,14 +108,14 @@ impl Engine {
     }
 
     fn may_touch(&self, call: &Call) -> bool {
-        let known = self.processes[&call.process].descriptors.get(&call.int(0));
+        let known = self.tasks.processes[&call.process].descriptors.get(&call.int(0));
         known.is_none_or(|known| known.kind == Kind::Socket && (call.number == S::close || self.stays(known.inode)))
     }
 
     /// A program did something on its end: its peer on the same node learns it, or the caller.
     pub(crate) fn sends(&mut self, end: End, neighbour: Option<End>, segment: Segment) {
         if let Some(to) = neighbour {
-            return self.sockets.loopback.post(self.now + LATENCY, Passing::Segment { from: end, to, segment });
+            return self.sockets.loopback.post(self.time.now() + LATENCY, Passing::Segment { from: end, to, segment });
         }
         self.events.push(match segment {
             Segment::Bytes(bytes) => Event::Sent { end, bytes },
@@ -132,7 +132,7 @@ impl Engine {
         }
         self.sockets.caller = Some(*call);
         self.collect_sent()?;
-        while self.arrive_within(self.now + LATENCY)? {
+        while self.arrive_within(self.time.now() + LATENCY)? {
             self.collect_sent()?;
         }
         self.sockets.caller = None;
@@ -172,7 +172,7 @@ impl Engine {
                 self.connected(end)
             }
             Err(Refusal::TimedOut) if tries < TRIES => {
-                let again = self.now + Duration::from_secs(1 << tries);
+                let again = self.time.now() + Duration::from_secs(1 << tries);
                 self.sockets.loopback.post(again, Passing::Opens(end, tries + 1));
                 Ok(())
             }
