@@ -3,6 +3,7 @@
 //! | part | what it is |
 //! |---|---|
 //! | `oracle` | asks which of many candidates is the first to show the signature, several at a time |
+//! | `proof` | rejects candidates that fail only because their final reads were removed |
 //! | `guesses` | the operations of the evidence with the faults around them, and nothing else |
 //! | `around` | the same for real programs, whose runs take seconds |
 //! | `retimed` | the transactions of the evidence at other times |
@@ -26,6 +27,7 @@ mod guesses;
 mod nodes;
 mod oracle;
 mod passes;
+mod proof;
 mod retimed;
 #[cfg(test)]
 pub(crate) mod tests;
@@ -175,7 +177,7 @@ pub(crate) fn shrink_within(
     options: &Options<'_>,
     max_work: u64,
 ) -> Result<Shrunk, Failed> {
-    let oracle = Oracle::new(trial.case.clone(), signature.clone(), options, max_work);
+    let oracle = Oracle::new(&trial, signature.clone(), options, max_work);
     let passes = if trial.case.deployment().is_foreign() { passes::OF_PROGRAMS } else { passes::PASSES };
     let mut search = Search { trial, oracle };
     loop {
@@ -210,7 +212,7 @@ pub(crate) fn shrink_within(
 /// A run with what it takes: the experiments that a search ends with. They depend on the run alone.
 pub(crate) fn with_experiments(trial: Trial, signature: &Signature) -> Result<Trial, NoRedis> {
     let options = Options { jobs: 1, budget: Duration::MAX, stop: &|| false, progress: &|_, _| () };
-    let oracle = Oracle::new(trial.case.clone(), signature.clone(), &options, u64::MAX);
+    let oracle = Oracle::new(&trial, signature.clone(), &options, u64::MAX);
     let mut search = Search { trial, oracle };
     search.trial.results.experiments = experiments::experiments(&search)?;
     Ok(search.trial)

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use sha2::{Digest, Sha256};
 
-use super::{Options, Size, work};
+use super::{Options, Size, proof, work};
 use crate::judge::Overall;
 use crate::judge::experiment::{Change, Experiment};
 use crate::judge::signature::Signature;
@@ -32,6 +32,8 @@ pub(crate) struct Oracle<'a> {
     /// The original case, which resolves the names in each candidate.
     case: Case,
     signature: Signature,
+    /// Whether the original run was conclusive, in which case the search accepts only conclusive runs. See [`proof`].
+    must_be_conclusive: bool,
     options: &'a Options<'a>,
     /// The limit on the search, in the units of [`work::of`]. The experiments may use half as much again.
     max_work: u64,
@@ -82,8 +84,9 @@ struct Batch<'p> {
 }
 
 impl<'a> Oracle<'a> {
-    pub(crate) fn new(case: Case, signature: Signature, options: &'a Options<'a>, max_work: u64) -> Oracle<'a> {
-        Oracle { case, signature, options, max_work, started: now(), state: Mutex::default() }
+    pub(crate) fn new(original: &Trial, signature: Signature, options: &'a Options<'a>, max_work: u64) -> Oracle<'a> {
+        let (case, must_be_conclusive) = (original.case.clone(), proof::is_conclusive(original, &signature));
+        Oracle { case, signature, must_be_conclusive, options, max_work, started: now(), state: Mutex::default() }
     }
 
     /// Returns the index and the run of the first valid candidate that reproduces the failure, if one is found within the limits.
@@ -159,7 +162,7 @@ impl<'a> Oracle<'a> {
             }
             drop(shared);
             let Ok(case) = self.case.with(plan) else { continue };
-            let attempt = self.attempt(case, digest);
+            let attempt = self.attempt(case, digest, purpose);
             let mut shared = batch.lock().expect("no worker panics");
             shared.work += attempt.as_ref().map_or(0, |attempt| attempt.work);
             shared.is_decided |= attempt.as_ref().map_or(true, |attempt| is_search && attempt.failing.is_some());
@@ -167,18 +170,23 @@ impl<'a> Oracle<'a> {
         }
     }
 
-    fn attempt(&self, case: Case, digest: [u8; 32]) -> Result<Attempt, NoRun> {
+    fn attempt(&self, case: Case, digest: [u8; 32], purpose: Purpose) -> Result<Attempt, NoRun> {
         let started = now();
         let trial = match Trial::of(case) {
             Err(NoRun::Programs(NoPrograms::NotReady { .. })) => None,
             result => Some(result?),
+        };
+        let needs_proof = purpose == Purpose::Search && self.must_be_conclusive;
+        let reproduces = |trial: &Trial| {
+            trial.signatures().contains(&self.signature)
+                && (!needs_proof || proof::is_conclusive(trial, &self.signature))
         };
         Ok(Attempt {
             digest,
             work: trial.as_ref().map_or(0, work::of),
             took: started.elapsed(),
             overall: trial.as_ref().map(|trial| trial.results.overall),
-            failing: trial.filter(|trial| trial.signatures().contains(&self.signature)),
+            failing: trial.filter(reproduces),
         })
     }
 

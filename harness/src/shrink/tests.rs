@@ -143,6 +143,28 @@ fn a_disagreement_keeps_the_time_in_which_a_right_system_agrees() {
 }
 
 #[test]
+fn a_lost_write_is_not_shrunk_to_a_late_read() {
+    let config = Config {
+        system: "supervisor-no-handoff".into(),
+        workload: "children".into(),
+        nemesis: "partition".into(),
+        time_limit: Duration::from_secs(12),
+        rate: 40,
+        ..Config::default()
+    };
+    let case = Case::draw(3998, &config, &Registry::builtin()).expect("the config is valid");
+    let trial = Trial::of(case).expect("the simulation should run");
+    let signature = trial.signatures().remove(0);
+    assert_eq!(signature.anomaly, "lost");
+    let options = Options { jobs: 2, budget: Duration::MAX, stop: &|| false, progress: &|_, _| () };
+    let shrunk = shrink_within(trial, &signature, &options, work::DEFAULT_LIMIT).expect("the simulation should run");
+    let case = shrunk.trial.case;
+    assert!(Size::of(&case).operations <= 4 && Size::of(&case).final_reads > 0, "{:?}", Size::of(&case));
+    let correct = case.on_variant("supervisor").expect("the correct implementation supports the same workload");
+    assert_eq!(Trial::of(correct).expect("the simulation should run").signatures(), []);
+}
+
+#[test]
 fn a_run_whose_faults_met_messages_is_the_same_when_they_have_their_times_and_hosts() {
     let config = Config {
         system: "raft".into(),
