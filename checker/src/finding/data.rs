@@ -112,6 +112,15 @@ impl Updates {
 }
 
 impl Anomaly for CounterAnomaly {
+    fn supporting_operations(&self) -> Vec<u64> {
+        match self {
+            CounterAnomaly::TooLow { updates, .. }
+            | CounterAnomaly::TooHigh { updates, .. }
+            | CounterAnomaly::NoSuchSum { updates, .. } => updates.indices.iter().copied().take(MAX_LISTED).collect(),
+            CounterAnomaly::WentBack { .. } => Vec::new(),
+        }
+    }
+
     fn title(&self, _: &Context<'_>) -> Title {
         match self {
             CounterAnomaly::TooLow { .. } => Title::new("Undercount", "counted less than it had acknowledged"),
@@ -168,6 +177,10 @@ pub(crate) struct QueueAnomaly {
 }
 
 impl Anomaly for QueueAnomaly {
+    fn supporting_operations(&self) -> Vec<u64> {
+        self.drain.filter(|_| self.dequeues.is_empty()).into_iter().collect()
+    }
+
     fn title(&self, _: &Context<'_>) -> Title {
         if self.acknowledged.len() > self.dequeues.len() {
             Title::new("Lost message", "never delivered an acknowledged message")

@@ -29,6 +29,7 @@ pub(crate) mod registers;
 pub(crate) mod replicas;
 #[cfg(test)]
 mod tests;
+pub(crate) mod transactions;
 
 use std::fmt::Debug;
 
@@ -43,6 +44,11 @@ pub(crate) trait Anomaly: Debug + Send + Sync {
 
     /// Returns complete sentences, without the final period. `key` is [`Evidence::key`].
     fn describe(&self, key: &str, context: &Context<'_>) -> String;
+
+    /// Returns the operations that the description mentions and that [`Evidence::operations`] may omit.
+    fn supporting_operations(&self) -> Vec<u64> {
+        Vec::new()
+    }
 }
 
 /// The headline of a finding, in two parts that go before and after the name of the system.
@@ -100,6 +106,12 @@ impl Finding {
     /// Returns the evidence that the verdict contains for this finding.
     pub fn evidence(&self) -> &Evidence {
         &self.evidence
+    }
+
+    /// Returns the operations that the description mentions and that [`Evidence::operations`] may omit, such as a
+    /// failed write whose value was read.
+    pub fn supporting_operations(&self) -> Vec<u64> {
+        self.anomaly.supporting_operations()
     }
 
     /// Returns the headline.

@@ -99,6 +99,13 @@ impl Access {
 }
 
 impl Anomaly for RegisterAnomaly {
+    fn supporting_operations(&self) -> Vec<u64> {
+        match self {
+            RegisterAnomaly::NeverWritten { denied: Some(write), .. } => vec![write.index],
+            _ => Vec::new(),
+        }
+    }
+
     fn title(&self, context: &Context<'_>) -> Title {
         match self {
             RegisterAnomaly::Stale { read, .. } if read.wrote().is_some() => {

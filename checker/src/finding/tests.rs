@@ -3,8 +3,9 @@
 use super::Context;
 use crate::history::drawing::draw;
 use crate::objects::total_queue::TotalQueue;
-use crate::objects::{counter::Counter, leader::Leader, set_full::SetFull};
+use crate::objects::{counter::Counter, leader::Leader, pn_counter::PnCounter, set_full::SetFull};
 use crate::registers::timeline::Timeline;
+use crate::txn::ListAppend;
 use crate::{Checker, Linearizable, Verdict, linearizable, models};
 
 /// Returns the name and description of the first finding. Events are separated by semicolons and are 1 ms apart.
@@ -144,4 +145,30 @@ fn a_counter_states_its_bound() {
 fn a_lost_message_names_the_drain() {
     let (_, text) = described(&TotalQueue, "0 invoke enqueue 7; 0 ok enqueue 7; 1 invoke drain; 1 ok drain []");
     assert!(text.ends_with("No dequeue returned it, and neither did the final drain #2"), "{text}");
+}
+
+#[test]
+fn a_final_read_of_a_counter_has_a_typed_finding() {
+    let (name, _) = described(&PnCounter::default(), "0 invoke add 2; 0 ok add 2; 1 invoke read; 1 ok read 0");
+    assert_eq!(name, "Undercount");
+}
+
+#[test]
+fn a_dependency_cycle_names_the_node_of_each_transaction() {
+    let (name, text) = described(
+        &ListAppend::default(),
+        "0@n1 invoke txn [[append x 1]]; 0@n1 ok txn [[append x 1]]; 1@n2 invoke txn [[r x nil]]; 1@n2 ok txn [[r x []]]",
+    );
+    assert_eq!(name, "Dependency cycle");
+    assert!(["#0 at n1", "#2 at n2", "#0 completed before #2"].iter().all(|it| text.contains(it)), "{text}");
+}
+
+#[test]
+fn an_aborted_read_names_the_failed_transaction() {
+    let (name, text) = described(
+        &ListAppend::default(),
+        "0@n1 invoke txn [[append x 1]]; 0@n1 fail txn [[append x 1]]; 1@n2 invoke txn [[r x nil]]; 1@n2 ok txn [[r x [1]]]",
+    );
+    assert_eq!(name, "Aborted read (G1a)");
+    assert_eq!(text, "#2 at n2 read 1 from \"x\", but #0 at n1, which appended that element, failed");
 }

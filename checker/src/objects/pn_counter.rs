@@ -6,6 +6,7 @@
 
 use std::collections::BTreeSet;
 
+use crate::finding::Finding;
 use crate::history::Operation;
 use crate::objects::counter::{Counter, amount};
 use crate::{Checker, History, Outcome, Verdict};
@@ -34,6 +35,10 @@ impl Checker for PnCounter {
     }
 
     fn check(&self, history: &History) -> Verdict {
+        self.check_with_findings(history, &mut Vec::new())
+    }
+
+    fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
         let operations = match history.operations() {
             Ok(operations) => operations,
             Err(unpaired) => return unpaired.into(),
@@ -56,7 +61,7 @@ impl Checker for PnCounter {
         }
         let kept = history.events.iter().enumerate().filter(|(at, _)| !dropped.contains(at));
         let history = History { events: kept.map(|(_, event)| event.clone()).collect() };
-        Counter { initial: self.initial, settled_from: Some(0), may_lag: false }.check(&history)
+        Counter { initial: self.initial, settled_from: Some(0), may_lag: false }.check_with_findings(&history, findings)
     }
 }
 

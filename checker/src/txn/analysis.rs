@@ -2,11 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::append::case;
 use super::cycles::{self, Cycle, Dependency, KEPT};
 use super::decode::{Fate, Mop, Txns};
 use super::graph::{Builder, Graph, PROCESS, REALTIME};
 use super::model::{Anomaly, Model, Scope, ruled_out, strongest};
-use crate::{Cause, Evidence, Verdict};
+use crate::finding::Finding;
+use crate::finding::transactions::{DependencyCycle, Edge, TransactionAnomaly};
+use crate::{Cause, Evidence, Value, Verdict};
 
 /// The anomalies of a history of transactions, and what follows from them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -134,17 +137,40 @@ impl Analysis {
         }
     }
 
+    /// Returns whether another case of `anomaly` would be kept.
+    pub(crate) fn has_room_for(&self, anomaly: Anomaly) -> bool {
+        self.anomalies.get(&anomaly).is_none_or(|cases| cases.len() < KEPT)
+    }
+
+    /// Adds a typed anomaly of `key`, and appends its finding to `findings` if the case is kept.
+    pub(crate) fn add_finding(&mut self, key: &Value, anomaly: TransactionAnomaly, findings: &mut Vec<Finding>) {
+        let kind = anomaly.kind();
+        self.add(kind, || {
+            let transactions = anomaly.transactions();
+            let culprit = *transactions.last().expect("every anomaly involves a transaction");
+            let evidence = Evidence { anomaly: kind.to_string(), ..case(key, String::new(), transactions, culprit) };
+            keep(Finding::new(Box::new(anomaly), evidence), findings)
+        });
+    }
+
     /// Searches `graph` for cycles; `explain` says in words why one transaction precedes another by the data.
-    pub(crate) fn add_cycles(&mut self, graph: &Graph, txns: &Txns, explain: impl Fn(Dependency) -> String) {
+    pub(crate) fn add_cycles(
+        &mut self,
+        graph: &Graph,
+        txns: &Txns,
+        explain: impl Fn(Dependency) -> String,
+        findings: &mut Vec<Finding>,
+    ) {
         let found = cycles::find(graph);
         self.truncated = found.truncated;
         for (anomaly, cycles) in found.cycles {
             for cycle in cycles {
-                self.add(anomaly, || describe(&cycle, txns, &explain));
+                self.add(anomaly, || keep(describe(anomaly, &cycle, txns, &explain), findings));
                 let is_of_reads = matches!(anomaly, Anomaly::GNonadjacent(Scope::Data) | Anomaly::G2Item(Scope::Data));
                 let writes = |step: &Dependency| txns.mops(step.from).iter().any(|mop| mop.write);
                 if is_of_reads && cycle.iter().all(writes) {
-                    self.add(Anomaly::UpdateCycle, || describe(&cycle, txns, &explain));
+                    let kind = Anomaly::UpdateCycle;
+                    self.add(kind, || keep(describe(kind, &cycle, txns, &explain), findings));
                 }
             }
         }
@@ -157,12 +183,16 @@ impl Analysis {
     }
 }
 
-/// Maximum length of a cycle whose summary explains every dependency.
-const MAX_EXPLAINED_EDGES: usize = 6;
+/// Appends `finding` to `findings` and returns its evidence.
+fn keep(finding: Finding, findings: &mut Vec<Finding>) -> Evidence {
+    let evidence = finding.evidence().clone();
+    findings.push(finding);
+    evidence
+}
 
-fn describe(cycle: &Cycle, txns: &Txns, explain: &impl Fn(Dependency) -> String) -> Evidence {
+fn describe(kind: Anomaly, cycle: &Cycle, txns: &Txns, explain: &impl Fn(Dependency) -> String) -> Finding {
     let name = |txn| txns.index(txn);
-    let edges: Vec<(u64, u64, String)> = cycle
+    let edges: Vec<Edge> = cycle
         .iter()
         .map(|step| {
             let (a, b) = (name(step.from), name(step.to));
@@ -171,27 +201,19 @@ fn describe(cycle: &Cycle, txns: &Txns, explain: &impl Fn(Dependency) -> String)
                 PROCESS => format!("process {} ran #{a} before #{b}", txns.all[step.to as usize].process),
                 _ => explain(*step),
             };
-            (a, b, why)
+            Edge { from: a, to: b, reason: why }
         })
         .collect();
     let mut operations: Vec<u64> = cycle.iter().map(|step| name(step.from)).collect();
-    let around = operations.iter().chain(operations.first()).map(|n| format!("#{n}")).collect::<Vec<_>>();
-    let mut sentences = vec![format!(
-        "These transactions have no valid order, because their dependencies form a cycle: {}",
-        around.join(" → ")
-    )];
-    if edges.len() <= MAX_EXPLAINED_EDGES {
-        sentences.extend(edges.iter().map(|(a, b, why)| format!("#{a} must come before #{b}, because {why}")));
-    }
-    let summary = sentences.join(". ");
-    let steps = edges.iter().map(|(a, b, why)| format!("{why}, so #{a} precedes #{b}"));
+    let steps = edges.iter().map(|Edge { from, to, reason }| format!("{reason}, so #{from} precedes #{to}"));
     operations.sort_unstable();
     operations.dedup();
     let mut txns_of_cycle: Vec<u32> = cycle.iter().map(|step| step.from).collect();
     txns_of_cycle.sort_unstable();
     txns_of_cycle.dedup();
     let steps = txns_of_cycle.into_iter().map(|txn| describe_txn(txns, txn)).chain(steps).collect();
-    Evidence { summary, operations, steps, ..Evidence::default() }
+    let evidence = Evidence { anomaly: kind.to_string(), operations, steps, ..Evidence::default() };
+    Finding::new(Box::new(DependencyCycle { kind, edges }), evidence)
 }
 
 /// At most so many reads and writes of a transaction are listed; the rest are counted.

@@ -8,8 +8,10 @@ use super::append_cases as cases;
 use super::cycles::Dependency;
 use super::decode::{Fate, Mop, Txns};
 use super::graph::{Builder, PROCESS, REALTIME, RW, WR, WW, Walk};
-use super::model::{Anomaly, Model, Scope};
+use super::model::{Model, Scope};
 use super::observed::Observed;
+use crate::finding::Finding;
+use crate::finding::transactions::TransactionAnomaly;
 use crate::{Checker, Evidence, History, Value, Verdict};
 
 /// Judges transactions of appends to lists and reads of them.
@@ -33,10 +35,27 @@ impl Checker for ListAppend {
     fn check(&self, history: &History) -> Verdict {
         analyze(history).verdict(self.expected)
     }
+
+    fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
+        let mut all = Vec::new();
+        let verdict = analyze_with_findings(history, &mut all).verdict(self.expected);
+        if let Verdict::Invalid(forbidden) = &verdict {
+            for evidence in forbidden {
+                let position = all.iter().position(|finding| finding.evidence() == evidence);
+                findings.extend(position.map(|position| all.swap_remove(position)));
+            }
+        }
+        verdict
+    }
 }
 
 /// All anomalies of a history of appends and reads.
 pub fn analyze(history: &History) -> Analysis {
+    analyze_with_findings(history, &mut Vec::new())
+}
+
+/// Like [`analyze`], and appends the typed form of every kept case to `findings`.
+fn analyze_with_findings(history: &History, findings: &mut Vec<Finding>) -> Analysis {
     let mut analysis = Analysis::default();
     let txns = match Txns::decode(history, "append") {
         Ok(txns) => txns,
@@ -47,12 +66,12 @@ pub fn analyze(history: &History) -> Analysis {
     };
     analysis.vacuous = !txns.any_read();
     let lists = Lists::of(&txns);
-    cases::internal(&txns, &mut analysis);
+    cases::internal(&txns, &mut analysis, findings);
     for key in 0..lists.keys.len() {
-        cases::reads(&lists, key, &mut analysis);
-        cases::dirty_updates(&lists, key, &mut analysis);
+        cases::reads(&lists, key, &mut analysis, findings);
+        cases::dirty_updates(&lists, key, &mut analysis, findings);
     }
-    super::lost::updates(&txns, &mut analysis, |mop| {
+    super::lost::updates(&txns, &mut analysis, findings, |mop| {
         let list = mop.list();
         (list.len(), list.last())
     });
@@ -61,21 +80,21 @@ pub fn analyze(history: &History) -> Analysis {
         analysis.problem = Some(problem.clone());
         // the other lists may still show a contradiction
         let rest = txns.without(&twice.into_keys().collect());
-        dependencies(&Lists::of(&rest), &mut analysis);
+        dependencies(&Lists::of(&rest), &mut analysis, findings);
     } else {
-        dependencies(&lists, &mut analysis);
+        dependencies(&lists, &mut analysis, findings);
     }
     analysis.conclude()
 }
 
-fn dependencies(lists: &Lists<'_, '_>, analysis: &mut Analysis) {
-    lists.fractured(analysis);
+fn dependencies(lists: &Lists<'_, '_>, analysis: &mut Analysis, findings: &mut Vec<Finding>) {
+    lists.fractured(analysis, findings);
     analysis.fractures_sought = true;
     let mut graph = Builder::new(lists.txns.all.len());
     lists.edges(&mut graph);
     orders(lists.txns, &mut graph);
     let graph = graph.build();
-    analysis.add_cycles(&graph, lists.txns, |step| lists.explain(step));
+    analysis.add_cycles(&graph, lists.txns, |step| lists.explain(step), findings);
     if analysis.anomalies.is_empty() {
         return;
     }
@@ -260,7 +279,7 @@ impl<'t, 'h> Lists<'t, 'h> {
     }
 
     /// Looks for reads of one append of a transaction, and of another list without what the same transaction appended to it.
-    fn fractured(&self, analysis: &mut Analysis) {
+    fn fractured(&self, analysis: &mut Analysis, findings: &mut Vec<Finding>) {
         for (reader, _) in self.txns.fates().filter(|(_, fate)| *fate == Fate::Committed) {
             let first = self.outside(reader);
             for (key, read) in &first {
@@ -272,11 +291,13 @@ impl<'t, 'h> Lists<'t, 'h> {
                     other.is_some_and(|other| !other.contains(mop.value))
                 };
                 if let Some(missed) = self.txns.mops(author).iter().find(missed) {
-                    let (a, b) = (self.txns.index(author), self.txns.index(reader));
-                    let (key, other, element) = (self.key(*key as usize), self.key(missed.key as usize), missed.value);
-                    let what =
-                        || format!("#{b} saw the append of #{a} to {key}, but not its append of {element} to {other}");
-                    analysis.add(Anomaly::FracturedRead, || case(key, what(), vec![a, b], b));
+                    let anomaly = TransactionAnomaly::FracturedRead {
+                        reader: self.txns.index(reader),
+                        writer: self.txns.index(author),
+                        other_key: self.key(missed.key as usize).clone(),
+                        element: missed.value.clone(),
+                    };
+                    analysis.add_finding(self.key(*key as usize), anomaly, findings);
                 }
             }
         }

@@ -3,10 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::analysis::Analysis;
-use super::append::{List, Lists, case};
+use super::append::{List, Lists};
 use super::decode::{Fate, Txns};
 use super::model::Anomaly;
 use crate::Value;
+use crate::finding::Finding;
+use crate::finding::transactions::TransactionAnomaly;
 
 /// What a transaction must read next in a list, by what it did to it so far.
 #[derive(Default)]
@@ -34,7 +36,7 @@ impl Seen<'_> {
 
 /// Transactions that contradict themselves: reads that don't follow from the transaction's own earlier reads and
 /// appends, and reads of what it appended only later.
-pub(crate) fn internal(txns: &Txns, analysis: &mut Analysis) {
+pub(crate) fn internal(txns: &Txns, analysis: &mut Analysis, findings: &mut Vec<Finding>) {
     for (txn, fate) in txns.fates() {
         if fate != Fate::Committed || txns.mops(txn).len() < 2 {
             continue;
@@ -48,24 +50,16 @@ pub(crate) fn internal(txns: &Txns, analysis: &mut Analysis) {
             let seen = seen.entry(mop.key).or_default();
             if mop.write {
                 if seen.foreign.contains(mop.value) {
-                    analysis.add(Anomaly::FutureRead, || {
-                        let what =
-                            format!("#{index} read {} from {key} before appending that element itself", mop.value);
-                        case(key, what, vec![index], index)
-                    });
+                    let anomaly = TransactionAnomaly::FutureRead { reader: index, element: mop.value.clone() };
+                    analysis.add_finding(key, anomaly, findings);
                 }
                 seen.appended.push(mop.value);
                 continue;
             }
             let list = mop.value.as_list().unwrap_or(&[]);
             if !seen.allows(list) {
-                analysis.add(Anomaly::Internal, || {
-                    let what = format!(
-                        "#{index} read {} from {key}, which contradicts its own earlier reads and appends",
-                        mop.value
-                    );
-                    case(key, what, vec![index], index)
-                });
+                let anomaly = TransactionAnomaly::Internal { reader: index, list: mop.value.clone() };
+                analysis.add_finding(key, anomaly, findings);
             }
             if written.contains(&mop.key) {
                 seen.foreign.extend(list);
@@ -78,14 +72,19 @@ pub(crate) fn internal(txns: &Txns, analysis: &mut Analysis) {
 
 /// What single reads of a list show: repeated elements, elements from nowhere, of aborted transactions, or from
 /// within one; and two reads that no one order explains.
-pub(crate) fn reads(lists: &Lists, key: usize, analysis: &mut Analysis) {
+pub(crate) fn reads(lists: &Lists, key: usize, analysis: &mut Analysis, findings: &mut Vec<Finding>) {
     let list = &lists.keys[key];
     let longest = Faults::of(list.longest, list, lists.txns);
     let first = list.reads.iter().find(|(_, read)| read.len() == list.longest.len());
     for (reader, read) in &list.reads {
         let prefix = list.longest.starts_with(read);
         if let Some((other, _)) = first.filter(|_| !prefix) {
-            analysis.add(Anomaly::IncompatibleOrder, || incompatible(lists, key, *reader, *other, read));
+            let seen = |txn: u32, read: &[Value]| (lists.txns.index(txn), Value::list(read.to_vec()));
+            let reads = || [seen(*reader, read), seen(*other, list.longest)];
+            // Copying long lists is expensive, and only the first few cases are kept.
+            if analysis.has_room_for(Anomaly::IncompatibleOrder) {
+                analysis.add_finding(lists.key(key), TransactionAnomaly::IncompatibleOrder(reads()), findings);
+            }
         }
         let own;
         let faults = if prefix {
@@ -94,30 +93,27 @@ pub(crate) fn reads(lists: &Lists, key: usize, analysis: &mut Analysis) {
             own = Faults::of(read, list, lists.txns);
             &own
         };
-        faults.report(lists, key, *reader, read, analysis);
-        intermediate(lists, key, *reader, read, analysis);
+        faults.report(lists, key, *reader, read, analysis, findings);
+        intermediate(lists, key, *reader, read, analysis, findings);
     }
 }
 
-fn incompatible(lists: &Lists, key: usize, reader: u32, other: u32, read: &[Value]) -> crate::Evidence {
-    let (a, b, name) = (lists.txns.index(reader), lists.txns.index(other), lists.key(key));
-    let (one, two) = (Value::list(read.to_vec()), Value::list(lists.keys[key].longest.to_vec()));
-    let what = format!("#{a} read {one} from {name} and #{b} read {two}, but neither list is a prefix of the other");
-    case(name, what, vec![a, b], a)
-}
-
-fn intermediate(lists: &Lists, key: usize, reader: u32, read: &[Value], analysis: &mut Analysis) {
+fn intermediate(
+    lists: &Lists,
+    key: usize,
+    reader: u32,
+    read: &[Value],
+    analysis: &mut Analysis,
+    findings: &mut Vec<Finding>,
+) {
     let Some(append) = read.last().and_then(|last| lists.keys[key].append(last)) else { return };
     if append.intermediate && append.txn != reader {
-        analysis.add(Anomaly::G1b, || {
-            let (a, b, name) = (lists.txns.index(append.txn), lists.txns.index(reader), lists.key(key));
-            let element = append.element;
-            let what = format!(
-                "#{b} read {name} up to {element}, an intermediate state: #{a} appended {element} and further \
-                 elements in one transaction"
-            );
-            case(name, what, vec![a, b], b)
-        });
+        let anomaly = TransactionAnomaly::IntermediateRead {
+            reader: lists.txns.index(reader),
+            writer: lists.txns.index(append.txn),
+            element: append.element.clone(),
+        };
+        analysis.add_finding(lists.key(key), anomaly, findings);
     }
 }
 
@@ -140,29 +136,37 @@ impl Faults {
         Faults { repeated, garbage, aborted: if fails { at(&aborted) } else { None } }
     }
 
-    fn report(&self, lists: &Lists, key: usize, reader: u32, read: &[Value], analysis: &mut Analysis) {
+    fn report(
+        &self,
+        lists: &Lists,
+        key: usize,
+        reader: u32,
+        read: &[Value],
+        analysis: &mut Analysis,
+        findings: &mut Vec<Finding>,
+    ) {
         let (b, name) = (lists.txns.index(reader), lists.key(key));
         let inside = |place: Option<usize>| place.and_then(|place| read.get(place));
         if let Some(element) = inside(self.repeated) {
-            let what = || format!("#{b} read {element} twice from {name}");
-            analysis.add(Anomaly::DuplicateElements, || case(name, what(), vec![b], b));
+            let anomaly = TransactionAnomaly::Duplicate { reader: b, element: element.clone() };
+            analysis.add_finding(name, anomaly, findings);
         }
         if let Some(element) = inside(self.garbage) {
-            let what = || format!("#{b} read {element} from {name}, but that element was never appended");
-            analysis.add(Anomaly::GarbageRead, || case(name, what(), vec![b], b));
+            let anomaly = TransactionAnomaly::NeverAppended { reader: b, element: element.clone() };
+            analysis.add_finding(name, anomaly, findings);
         }
         if let Some(element) = inside(self.aborted) {
             let Some(append) = lists.keys[key].append(element) else { return };
             let a = lists.txns.index(append.txn);
-            let what = || format!("#{b} read {element} from {name}, but #{a}, which appended that element, failed");
-            analysis.add(Anomaly::G1a, || case(name, what(), vec![a, b], b));
+            let anomaly = TransactionAnomaly::AbortedRead { reader: b, writer: a, element: element.clone() };
+            analysis.add_finding(name, anomaly, findings);
         }
     }
 }
 
 /// Answered appends on top of aborted ones. Appends of unknown fate in between may belong to either, so they are passed
 /// over.
-pub(crate) fn dirty_updates(lists: &Lists, key: usize, analysis: &mut Analysis) {
+pub(crate) fn dirty_updates(lists: &Lists, key: usize, analysis: &mut Analysis, findings: &mut Vec<Finding>) {
     let mut aborted: Option<(u32, &Value)> = None;
     for (element, writer) in &lists.keys[key].order {
         let Some(writer) = writer else { continue };
@@ -172,12 +176,9 @@ pub(crate) fn dirty_updates(lists: &Lists, key: usize, analysis: &mut Analysis) 
             Fate::Committed => {
                 let Some((failed, below)) = aborted.take() else { continue };
                 let (a, b, name) = (lists.txns.index(failed), lists.txns.index(*writer), lists.key(key));
-                analysis.add(Anomaly::DirtyUpdate, || {
-                    let what = format!(
-                        "#{b} appended {element} to {name} after {below}, but #{a}, which appended {below}, failed"
-                    );
-                    case(name, what, vec![a, b], b)
-                });
+                let anomaly =
+                    TransactionAnomaly::DirtyUpdate { committed: (b, (*element).clone()), failed: (a, below.clone()) };
+                analysis.add_finding(name, anomaly, findings);
             }
         }
     }

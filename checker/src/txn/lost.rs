@@ -1,14 +1,15 @@
 //! Lost updates: two answered transactions that read one version of a key and both wrote the key.
 
 use super::analysis::Analysis;
-use super::append::case;
 use super::decode::{Fate, Mop, Txns};
-use super::model::Anomaly;
+use crate::finding::Finding;
+use crate::finding::transactions::TransactionAnomaly;
 
 /// Adds the lost updates; `version` is what tells two versions of one key apart, as far as it goes.
 pub(crate) fn updates<'t, 'h: 't, V: Ord>(
     txns: &'t Txns<'h>,
     analysis: &mut Analysis,
+    findings: &mut Vec<Finding>,
     version: impl Fn(&'t Mop<'h>) -> V,
 ) {
     let mut updates: Vec<(u32, V, u32, &Mop)> = Vec::new();
@@ -36,11 +37,7 @@ pub(crate) fn updates<'t, 'h: 't, V: Ord>(
             continue;
         }
         operations.insert(0, txns.index(same[0].2));
-        analysis.add(Anomaly::LostUpdate, || {
-            let key = txns.keys[read.key as usize];
-            let names = operations.iter().map(|n| format!("#{n}")).collect::<Vec<_>>().join(" and ");
-            let what = format!("{names} each read {} from {key} and then wrote {key}", read.value);
-            case(key, what, operations.clone(), operations[operations.len() - 1])
-        });
+        let anomaly = TransactionAnomaly::LostUpdate { writers: operations, version: read.value.clone() };
+        analysis.add_finding(txns.keys[read.key as usize], anomaly, findings);
     }
 }

@@ -114,7 +114,7 @@ pub fn analyze(history: &History, assumptions: Assumptions) -> Analysis {
     let held = writes.initial_values(&txns, assumptions.unwritten);
     internal(&txns, &mut analysis);
     writes.reads(&txns, &held, &mut analysis);
-    super::lost::updates(&txns, &mut analysis, |mop| mop.value);
+    super::lost::updates(&txns, &mut analysis, &mut Vec::new(), |mop| mop.value);
     let twice = writes.written_twice(&txns);
     let rest = match twice.first_key_value() {
         None => txns,
@@ -128,7 +128,7 @@ pub fn analyze(history: &History, assumptions: Assumptions) -> Analysis {
     let mut graph = Builder::new(rest.all.len());
     edges(&rest, &writes, &versions, &mut graph);
     orders(&rest, &mut graph);
-    analysis.add_cycles(&graph.build(), &rest, |step| explain(&rest, &versions, step));
+    analysis.add_cycles(&graph.build(), &rest, |step| explain(&rest, &versions, step), &mut Vec::new());
     analysis.conclude()
 }
 

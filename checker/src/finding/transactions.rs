@@ -1,0 +1,186 @@
+//! Anomalies of transactions. The names follow Adya's thesis (1999) and Kingsbury and Alvaro, "Elle", VLDB 2020.
+
+use super::{Anomaly, Context, Title};
+use crate::Value;
+use crate::txn::{Anomaly as Kind, Scope};
+
+/// Maximum length of a cycle whose description explains every dependency.
+const MAX_EXPLAINED_EDGES: usize = 6;
+
+/// An anomaly that involves one key and needs no dependency cycle. The key is the key of the evidence.
+#[derive(Debug)]
+pub(crate) enum TransactionAnomaly {
+    /// `reader` saw an element that it appended only later.
+    FutureRead { reader: u64, element: Value },
+    /// `reader` saw a list that contradicts its own earlier reads and appends.
+    Internal { reader: u64, list: Value },
+    /// Two transactions saw lists of which neither is a prefix of the other.
+    IncompatibleOrder([(u64, Value); 2]),
+    /// `reader` saw a list that ends with `element`, although `writer` appended more elements after it.
+    IntermediateRead { reader: u64, writer: u64, element: Value },
+    /// `reader` saw an element twice in one list.
+    Duplicate { reader: u64, element: Value },
+    /// `reader` saw an element that no transaction appended.
+    NeverAppended { reader: u64, element: Value },
+    /// `reader` saw an element of `writer`, which failed.
+    AbortedRead { reader: u64, writer: u64, element: Value },
+    /// The `committed` append follows the append of a transaction that `failed`.
+    DirtyUpdate { committed: (u64, Value), failed: (u64, Value) },
+    /// `reader` saw one append of `writer`, but not its append of `element` to `other_key`.
+    FracturedRead { reader: u64, writer: u64, other_key: Value, element: Value },
+    /// All `writers` read the same `version` of the key and then wrote the key.
+    LostUpdate { writers: Vec<u64>, version: Value },
+}
+
+impl TransactionAnomaly {
+    /// Returns the kind of the anomaly, which determines the isolation levels that forbid it.
+    pub(crate) fn kind(&self) -> Kind {
+        match self {
+            Self::FutureRead { .. } => Kind::FutureRead,
+            Self::Internal { .. } => Kind::Internal,
+            Self::IncompatibleOrder(_) => Kind::IncompatibleOrder,
+            Self::IntermediateRead { .. } => Kind::G1b,
+            Self::Duplicate { .. } => Kind::DuplicateElements,
+            Self::NeverAppended { .. } => Kind::GarbageRead,
+            Self::AbortedRead { .. } => Kind::G1a,
+            Self::DirtyUpdate { .. } => Kind::DirtyUpdate,
+            Self::FracturedRead { .. } => Kind::FracturedRead,
+            Self::LostUpdate { .. } => Kind::LostUpdate,
+        }
+    }
+
+    /// Returns the transactions that prove the anomaly. The last transaction is the culprit.
+    pub(crate) fn transactions(&self) -> Vec<u64> {
+        match self {
+            Self::FutureRead { reader, .. }
+            | Self::Internal { reader, .. }
+            | Self::Duplicate { reader, .. }
+            | Self::NeverAppended { reader, .. } => vec![*reader],
+            Self::IntermediateRead { reader, writer, .. }
+            | Self::AbortedRead { reader, writer, .. }
+            | Self::FracturedRead { reader, writer, .. } => vec![*writer, *reader],
+            Self::IncompatibleOrder([(culprit, _), (other, _)])
+            | Self::DirtyUpdate { committed: (culprit, _), failed: (other, _) } => vec![*other, *culprit],
+            Self::LostUpdate { writers, .. } => writers.clone(),
+        }
+    }
+}
+
+impl Anomaly for TransactionAnomaly {
+    fn title(&self, _: &Context<'_>) -> Title {
+        let (name, predicate) = match self {
+            Self::FutureRead { .. } => ("Future read", "returned a value before the transaction wrote it"),
+            Self::Internal { .. } => ("Internal inconsistency", "contradicted itself within one transaction"),
+            Self::IncompatibleOrder(_) => ("Inconsistent reads", "returned two conflicting versions of one list"),
+            Self::IntermediateRead { .. } => ("Intermediate read (G1b)", "exposed an unfinished transaction"),
+            Self::Duplicate { .. } => ("Duplicate", "applied one append twice"),
+            Self::NeverAppended { .. } => ("Unexpected value", "returned a value that no client had written"),
+            Self::AbortedRead { .. } => ("Aborted read (G1a)", "exposed a write of a failed transaction"),
+            Self::DirtyUpdate { .. } => ("Dirty update", "built on a write of a failed transaction"),
+            Self::FracturedRead { .. } => ("Fractured read", "exposed only part of a transaction"),
+            Self::LostUpdate { .. } => ("Lost update", "let two updates replace the same value"),
+        };
+        Title::new(name, predicate)
+    }
+
+    fn describe(&self, key: &str, context: &Context<'_>) -> String {
+        let op = |index: &u64| context.op(*index);
+        match self {
+            Self::FutureRead { reader, element } => {
+                format!("{} read {element} from {key} before appending that element itself", op(reader))
+            }
+            Self::Internal { reader, list } => {
+                format!("{} read {list} from {key}, which contradicts its own earlier reads and appends", op(reader))
+            }
+            Self::IncompatibleOrder([(first, a), (second, b)]) => format!(
+                "{} read {a} from {key} and {} read {b}, but neither list is a prefix of the other",
+                op(first),
+                op(second)
+            ),
+            Self::IntermediateRead { reader, writer, element } => format!(
+                "{} read {key} up to {element}, an intermediate state: {} appended {element} and further elements in \
+                 one transaction",
+                op(reader),
+                op(writer)
+            ),
+            Self::Duplicate { reader, element } => format!("{} read {element} twice from {key}", op(reader)),
+            Self::NeverAppended { reader, element } => {
+                format!("{} read {element} from {key}, but that element was never appended", op(reader))
+            }
+            Self::AbortedRead { reader, writer, element } => format!(
+                "{} read {element} from {key}, but {}, which appended that element, failed",
+                op(reader),
+                op(writer)
+            ),
+            Self::DirtyUpdate { committed: (writer, element), failed: (failed, below) } => format!(
+                "{} appended {element} to {key} after {below}, but {}, which appended {below}, failed",
+                op(writer),
+                op(failed)
+            ),
+            Self::FracturedRead { reader, writer, other_key, element } => format!(
+                "{} saw the append of {} to {key}, but not its append of {element} to {other_key}",
+                op(reader),
+                op(writer)
+            ),
+            Self::LostUpdate { writers, version } => {
+                let writers: Vec<String> = writers.iter().map(op).collect();
+                format!("{} each read {version} from {key} and then wrote {key}", writers.join(" and "))
+            }
+        }
+    }
+}
+
+/// A constraint on the order of two transactions.
+#[derive(Debug)]
+pub(crate) struct Edge {
+    /// The transaction that must come first.
+    pub(crate) from: u64,
+    /// The transaction that must come second.
+    pub(crate) to: u64,
+    /// A clause that gives the reason in terms of the data type, such as lists or registers.
+    pub(crate) reason: String,
+}
+
+/// Transactions of which each must come before the next, and the last before the first.
+#[derive(Debug)]
+pub(crate) struct DependencyCycle {
+    /// The kind of the cycle.
+    pub(crate) kind: Kind,
+    /// The edges in the order of the cycle.
+    pub(crate) edges: Vec<Edge>,
+}
+
+impl Anomaly for DependencyCycle {
+    fn title(&self, _: &Context<'_>) -> Title {
+        let (name, scope) = match self.kind {
+            Kind::G0(scope) => ("Write cycle (G0)", scope),
+            Kind::G1c(scope) => ("Circular information flow (G1c)", scope),
+            Kind::GSingle(scope) => ("Read skew (G-single)", scope),
+            Kind::GNonadjacent(scope) => ("Dependency cycle (G-nonadjacent)", scope),
+            Kind::G2Item(scope) => ("Write skew (G2-item)", scope),
+            _ => ("Dependency cycle", Scope::Data),
+        };
+        match scope {
+            Scope::Data => Title::new(name, "committed transactions that have no valid order"),
+            Scope::Process => Title::new("Dependency cycle", "reordered the transactions of one client"),
+            Scope::Realtime => {
+                Title::new("Dependency cycle", "committed transactions that contradict their real-time order")
+            }
+        }
+    }
+
+    fn describe(&self, _: &str, context: &Context<'_>) -> String {
+        let back = self.edges.first().map(|edge| format!("#{}", edge.from));
+        let around: Vec<String> = self.edges.iter().map(|edge| context.op(edge.from)).chain(back).collect();
+        let mut sentences = vec![format!(
+            "These transactions have no valid order, because their dependencies form a cycle: {}",
+            around.join(" → ")
+        )];
+        if self.edges.len() <= MAX_EXPLAINED_EDGES {
+            let explain =
+                |Edge { from, to, reason }: &Edge| format!("#{from} must come before #{to}, because {reason}");
+            sentences.extend(self.edges.iter().map(explain));
+        }
+        sentences.join(". ")
+    }
+}
