@@ -39,6 +39,18 @@ pub struct Role {
     pub term: Option<(&'static str, u64)>,
 }
 
+impl Role {
+    /// Returns the role of a node that has started but has not finished loading its data.
+    pub fn starting() -> Role {
+        Role { name: "starting".into(), is_leader: false, term: None }
+    }
+
+    /// Returns the role of a node that has loaded its data, in a system without a leader.
+    pub fn running() -> Role {
+        Role { name: "running".into(), is_leader: false, term: None }
+    }
+}
+
 /// The annotations of one run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]

@@ -64,7 +64,7 @@ pub const GROUPS_NO_MONITOR: System = System {
                 "[if crash] The node crashes, which also terminates the member.",
                 "The node restarts without the member, but the other nodes still list it.",
             ],
-            remedy: "Monitor each node, and drop its members when the node stops responding or restarts.",
+            remedy: "Remove a node's members when that node stops responding or restarts.",
             variant: Some("groups"),
             cost: "Heartbeats between all pairs of nodes. Members of a partitioned node are hidden even though they \
                    are alive.",

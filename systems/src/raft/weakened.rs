@@ -47,7 +47,7 @@ pub const RAFT_NO_FSYNC: System = System {
             steps: &[
                 "A majority acknowledges an entry that is only in memory. The leader commits the entry and responds \
                  to the client.",
-                "[if power-loss] Several of these nodes lose power and forget their unsynced entries and votes.",
+                "[if power-loss] Some of these nodes lose power and forget their unsynced entries and votes.",
                 "A majority elects a new leader that does not have the entry.",
             ],
             remedy: "Sync the log to disk before sending any message that depends on it.",
@@ -96,9 +96,9 @@ pub const RAFT_MINORITY_COMMIT: System = System {
         failures: &[Failure {
             anomalies: LOST_WRITES,
             steps: &[
-                "[if partition] The leader and one follower are partitioned from the other three nodes. The two nodes \
-                 commit a command and acknowledge it.",
-                "The other three nodes form a majority and elect a leader that does not have the command.",
+                "[if partition] The leader is partitioned from a majority of the nodes. It still commits a command \
+                 and acknowledges it.",
+                "The majority elects a leader that does not have the command.",
                 "[if partition] The new leader commits a different command at the same index. When the partition \
                  heals, the first command is overwritten.",
             ],

@@ -34,7 +34,7 @@ pub const SUPERVISOR_NO_HANDOFF: System = System {
             steps: &[
                 "A child completes a job on its current node and acknowledges it.",
                 "The set of reachable nodes changes, and the ring assigns the child to another node.",
-                "The child is stopped and continues on the new node, which has no record of the job.",
+                "The child is stopped and continues on the new node, which does not receive the job in the handoff.",
             ],
             remedy: "Hand off the child's state before stopping the child, and merge it into the state on the new \
                      node.",
@@ -137,11 +137,11 @@ pub const SUPERVISOR_NO_FSYNC: System = System {
         failures: &[Failure {
             anomalies: &["lost", "forgotten-promise", "not-running"],
             steps: &[
-                "A child completes a job. The job is acknowledged while its two copies are only in memory.",
-                "[if power-loss] Both nodes lose power before syncing the job to disk.",
-                "No node has a record of the job anymore.",
+                "A child starts or completes a job. The change is acknowledged before any node has synced it to disk.",
+                "[if power-loss] The nodes that store the change lose power.",
+                "These nodes restart without a record of the child or the job.",
             ],
-            remedy: "Sync the journal on both nodes before acknowledging a job.",
+            remedy: "Sync the journal on both nodes before acknowledging a new process or a job.",
             variant: Some("supervisor"),
             cost: "One fsync per job on each of the two nodes, in parallel.",
         }],

@@ -60,36 +60,37 @@ static BUGS: &[DeliberateBug] = &[
     bug!(
         "cache-fill-race",
         "shortener/cached/broadcast.rs",
-        "cache entries have no version. A slow read can put an old value into the cache after the invalidation, and \
-         nothing removes it"
+        "cache entries have no version. A slow read can put an old value into the cache after the invalidation, where \
+         it can stay until the next update"
     ),
     bug!(
         "crdt-lossy",
         "shortener/crdt/store.rs",
         "a node overwrites its own copy of a link with a peer's copy instead of merging the two. Updates that only \
-         the node had are lost"
+         the node had can be lost"
     ),
     bug!(
         "crdt-no-fsync",
         "shortener/crdt/store.rs",
-        "a node acknowledges a write before syncing it to disk. A power loss erases the write unless a peer already \
-         has it"
+        "a node acknowledges a write before syncing it to disk. A power loss can erase the write unless a peer \
+         already has it"
     ),
     bug!(
         "crdt-resurrects",
         "shortener/crdt/store.rs",
-        "merging two replicas ignores deletions. A replica that still has a removed URL brings it back"
+        "merging two replicas ignores deletions. A replica that still has a removed URL can bring it back"
     ),
     bug!(
         "crdt-sum",
         "shortener/crdt/store.rs",
-        "merging two replicas adds their counts instead of taking the maximum. Repeated merges count the same visit \
-         again"
+        "merging two replicas adds their counts instead of taking the maximum. Repeated merges can count the same \
+         visit again"
     ),
     bug!(
         "groups-no-monitor",
         "membership/roster.rs",
-        "nodes do not monitor each other. When a node crashes, its members die, but the other nodes keep listing them"
+        "a node does not remove a peer's group members when that peer goes down or restarts. The members die with \
+         their own node, but the other nodes can keep listing them"
     ),
     bug!(
         "leader-double-vote",
@@ -107,7 +108,7 @@ static BUGS: &[DeliberateBug] = &[
         "leader-wall-clock",
         "leader/mod.rs",
         "leases are timed by each node's wall clock, and the storage does not check fencing tokens. After a clock \
-         jump or a delay, an old leader can still write although a new leader has taken over"
+         jump, a pause or a delay, an old leader can still write although a new leader has taken over"
     ),
     bug!(
         "mailbox-resend",
@@ -146,8 +147,8 @@ static BUGS: &[DeliberateBug] = &[
     bug!(
         "quorum-off-by-one",
         "shortener/quorum/weakened.rs",
-        "a write waits for one replica fewer than a majority (R + W = N). A read can reach only replicas that do not \
-         have the write"
+        "a write waits for too few replicas to overlap with every read (R + W = N). A read can reach only replicas \
+         that do not have the write"
     ),
     bug!(
         "quorum-sloppy",
@@ -164,8 +165,8 @@ static BUGS: &[DeliberateBug] = &[
     bug!(
         "quorum-sloppy-lww",
         "shortener/quorum/weakened.rs",
-        "unreachable replicas count toward the quorum (a sloppy quorum), and the highest wall-clock timestamp wins. A \
-         read can miss a write, and one write can silently replace another"
+        "a node stands in for replicas that it cannot reach (a sloppy quorum), and the highest wall-clock timestamp \
+         wins. A read can miss a write, and one write can silently replace another"
     ),
     bug!(
         "quorum-tied",
@@ -194,13 +195,13 @@ static BUGS: &[DeliberateBug] = &[
     bug!(
         "raft-no-fsync",
         "raft/node.rs",
-        "nodes respond before syncing their log to disk. A power loss erases entries and votes that other nodes \
+        "nodes respond before syncing their log to disk. A power loss can erase entries and votes that other nodes \
          already rely on"
     ),
     bug!(
         "raft-repeats",
         "raft/node.rs",
-        "commands have no idempotency keys. A command that is retried or duplicated is applied twice"
+        "commands have no idempotency keys. A command that is retried or duplicated can be applied twice"
     ),
     bug!(
         "raft-reply-before-commit",
@@ -211,14 +212,14 @@ static BUGS: &[DeliberateBug] = &[
     bug!(
         "raft-stale-read",
         "raft/node.rs",
-        "every node serves reads from its local state without asking the leader. A node that lags behind returns an \
-         old value"
+        "every node serves reads from its local state without asking the leader. A node that lags behind can return \
+         an old value"
     ),
     bug!(
         "redis-cache-deaf",
         "shortener/cached/broadcast.rs",
-        "a node never revalidates its cache against Redis. If it misses the broadcast of an update, it keeps serving \
-         the old value"
+        "a node never revalidates its cache against Redis. If it misses the broadcast of an update, it can keep \
+         serving the old value"
     ),
     bug!(
         "redis-cas-race",
@@ -230,8 +231,8 @@ static BUGS: &[DeliberateBug] = &[
         "redis-everysec",
         "systems/runtime/src/redis/host.rs",
         crate::redis::HOST_SOURCE,
-        "Redis acknowledges writes immediately but syncs them to disk only once per second. A power loss erases the \
-         writes since the last sync"
+        "Redis acknowledges writes immediately but syncs them to disk only once per second. A power loss can erase \
+         the writes since the last sync"
     ),
     bug!(
         "redis-failover",
@@ -253,15 +254,15 @@ static BUGS: &[DeliberateBug] = &[
     bug!(
         "redis-stale-cache",
         "shortener/redis.rs",
-        "each node serves reads from a cache that is never invalidated. The node keeps returning the old value after \
-         an update"
+        "each node serves reads from a cache that is never invalidated. The node can keep returning the old value \
+         after an update"
     ),
     bug!(
         "redis-torn-multi",
         "systems/runtime/src/redis/aof.rs",
         crate::redis::AOF_SOURCE,
         "recovery leaves a half-written transaction open in the append-only file. The next recovery treats later \
-         writes as part of that transaction, so it drops them or applies the half-written transaction too"
+         writes as part of that transaction, so it can drop them or apply the half-written transaction too"
     ),
     bug!(
         "redis-wait",
@@ -284,31 +285,31 @@ static BUGS: &[DeliberateBug] = &[
     bug!(
         "supervisor-both-stay",
         "supervisor/handoff.rs",
-        "when two nodes run the same child process, neither node stops its instance. Each instance knows only its own \
-         jobs"
+        "when two nodes run the same child process, neither node stops its instance. An instance can lack jobs that \
+         the other instance completed"
     ),
     bug!(
         "supervisor-no-fsync",
         "supervisor/handoff.rs",
-        "nodes acknowledge a job before syncing it to disk. A power loss can erase every record of the job"
+        "nodes acknowledge a new process or a job before syncing it to disk. A power loss can erase every record of \
+         that process or job"
     ),
     bug!(
         "supervisor-no-handoff",
         "supervisor/handoff.rs",
-        "a child process moves to another node without its state. The new instance has no record of the completed \
-         jobs"
+        "a child process moves to another node without its state. The new instance can lack jobs that the old \
+         instance completed"
     ),
     bug!(
         "supervisor-no-resume",
         "supervisor/mod.rs",
-        "a restarted node does not resume its child processes. Jobs that are recorded only on its disk are never \
-         handed off"
+        "a restarted node does not resume its child processes. Jobs that are recorded only on its disk can be lost"
     ),
     bug!(
         "supervisor-replaces",
         "supervisor/handoff.rs",
         "when a child process moves to a node that already runs it, the incoming state overwrites the local state. \
-         Jobs that only the local instance knew are lost"
+         Jobs that only the local instance knew can be lost"
     ),
     bug!(
         "tables-dirty-read",
@@ -319,14 +320,14 @@ static BUGS: &[DeliberateBug] = &[
     bug!(
         "tables-early-start",
         "shortener/tables/transaction.rs",
-        "a starting node serves reads before it has loaded the latest tables. These reads miss the writes that \
-         happened while the node was away"
+        "a starting node serves reads before it has loaded the latest tables. These reads can miss writes that other \
+         nodes have acknowledged"
     ),
     bug!(
         "tables-force-load",
         "shortener/tables/loader.rs",
-        "a starting node waits only half a second for replicas that may be newer, and then loads its own tables. The \
-         other nodes then copy these outdated tables"
+        "a starting node waits only half a second for replicas that may be newer, and then loads its own tables. \
+         These tables can be outdated, and the other nodes can then copy them"
     ),
     bug!(
         "tables-local-lock",
@@ -360,14 +361,14 @@ static BUGS: &[DeliberateBug] = &[
     bug!(
         "two-phase-commit-forgetful",
         "shortener/atomic_commit/coordinator.rs",
-        "the coordinator does not save its commit decision to disk. After a restart, it tells the remaining \
+        "the coordinator does not save its commit decision to disk. After a restart, it can tell the remaining \
          participants to abort a transaction that others have committed"
     ),
     bug!(
         "two-phase-commit-impatient",
         "shortener/atomic_commit/recovery.rs",
         "a participant that voted yes aborts if it cannot reach the coordinator. The other participants may commit, \
-         so only part of the transaction is applied"
+         and then only part of the transaction is applied"
     ),
     bug!(
         "two-phase-commit-torn-log",

@@ -42,7 +42,7 @@ pub(super) const SERIALIZABLE: ReadyMade = ReadyMade {
         failures: &[Failure {
             anomalies: OLD_READS,
             steps: &[
-                "A majority stores a write, and the leader acknowledges it.",
+                "A majority stores a write, and the write is acknowledged.",
                 "A client reads the same key from a member that has not applied the write yet.",
                 "The member responds immediately with the previous value.",
             ],

@@ -34,7 +34,7 @@ pub(super) const PLAIN: ReadyMade = ReadyMade {
         failures: &[Failure {
             anomalies: OLD_READS,
             steps: &[
-                "A majority stores a write, and the leader acknowledges it.",
+                "A majority stores a write, and the write is acknowledged.",
                 "A client reads the same znode from a server that has not applied the write yet.",
                 "The server responds immediately with the previous value.",
             ],

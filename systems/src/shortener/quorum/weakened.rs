@@ -25,8 +25,9 @@ pub const QUORUM_NO_WRITE_BACK: System = System {
         failures: &[Failure {
             anomalies: OLD_READS,
             steps: &[
-                "A write has reached only one replica. The write is still in progress or has timed out.",
-                "A read queries a majority that includes this replica, and returns the new URL.",
+                "A write has reached only a minority of the replicas. The write is still in progress or has timed \
+                 out.",
+                "A read queries a majority that includes one of these replicas, and returns the new URL.",
                 "A later read queries a majority that the write has not reached, and returns the old URL.",
             ],
             remedy: "Write the value back to a majority before returning it (read repair).",
@@ -168,8 +169,8 @@ pub const QUORUM_OFF_BY_ONE: System = System {
         failures: &[Failure {
             anomalies: OLD_READS,
             steps: &[
-                "A write is acknowledged after two of five replicas have stored it.",
-                "A read queries a majority, and the other three replicas respond first.",
+                "A write is acknowledged when only a minority of the replicas has stored it.",
+                "A read queries a majority, and the replicas without the write respond first.",
                 "The read returns the old URL.",
             ],
             remedy: "Wait for a majority of the replicas (N / 2 + 1).",

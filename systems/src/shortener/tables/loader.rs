@@ -15,6 +15,7 @@ use super::locker::Mode;
 use super::message::{Phase, Reply, Request, Status, Tid};
 use super::operator::winner;
 use super::replica::Replica;
+use crate::annotations::Role;
 
 /// How often a node looks whether it can load its tables.
 const LOOK: Duration = Duration::from_millis(50);
@@ -76,6 +77,7 @@ impl Replica {
     /// Loads the tables, however long it takes.
     pub(super) async fn load(self) {
         let (tid, started) = (self.begin(), Instant::now());
+        self.states().role(Role::starting());
         let mut notified = BTreeSet::new();
         while !self.is_running() {
             match source(&self.nodes(), &self.me) {
@@ -105,6 +107,7 @@ impl Replica {
         let mut state = self.state();
         state.tables.show_all(&self.states());
         state.phase = Phase::Running;
+        self.states().role(Role::running());
         tracing::info!("loads the tables from disk");
     }
 
@@ -132,6 +135,7 @@ impl Replica {
             if self.copies().len() > 1 {
                 self.note_active().await;
                 self.state().phase = Phase::Running;
+                self.states().role(Role::running());
                 tracing::info!("loads the tables from {node}");
             } else {
                 // All others are gone. They may start again and know nothing of this copy: it waits for them.

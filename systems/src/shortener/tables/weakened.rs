@@ -107,7 +107,7 @@ pub const TABLES_NO_SYNC: System = System {
             anomalies: LOST_WRITES,
             steps: &[
                 "A commit is acknowledged before any replica has synced it to disk.",
-                "[if power-loss] All nodes lose power, and no replica has the commit after the restart.",
+                "[if power-loss] Nodes lose power and restart without the commit.",
             ],
             remedy: "Sync the log on every node before acknowledging a commit (`mnesia:sync_log/0`).",
             variant: Some("tables"),
@@ -129,8 +129,8 @@ pub const TABLES_EARLY_START: System = System {
         failures: &[Failure {
             anomalies: OLD_READS,
             steps: &[
-                "A node goes down, and the other nodes continue to accept writes.",
-                "The node comes back and serves a read from its own disk, which has none of these writes.",
+                "The running nodes accept writes while another node is down or still starting.",
+                "The starting node serves a read from its own disk, which has none of these writes.",
                 "Shortly afterward, the node loads the tables from an active replica and returns current data again.",
             ],
             remedy: "Do not serve requests until the tables are loaded (`wait_for_tables`).",
