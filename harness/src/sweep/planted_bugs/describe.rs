@@ -1,6 +1,8 @@
 //! The table of planted bugs: a row a bug. Other programs read it as it is; what people read is made from it, so that a bug can be
 //! looked for again, with other seeds, while the rows of the others stay.
 
+use std::collections::BTreeSet;
+
 use super::bugs::{BUGS, Bug};
 use super::{BugResult, MOST_FAULTS, MOST_OPERATIONS, Medians, Witness};
 use crate::sweep::statistics::wilson;
@@ -156,10 +158,11 @@ pub fn summary(table: &Table) -> Vec<String> {
     let count = |column: &str, is_zero: bool| table.rows().filter(|row| (row.text(column) == "0") == is_zero).count();
     let (all, missed, alarms) = (table.rows.len(), count("found", true), count("alarms", false));
     let found = all - missed;
-    let mut lines = vec![format!(
-        "{}: {found} found, {missed} missed, {alarms} with false positives.",
-        crate::report::count(all, "bug")
-    )];
+    let variants: BTreeSet<&str> = table.rows().map(|row| row.text("bug")).collect();
+    let bugs = crate::report::count(variants.len(), "bug");
+    // A variant has several rows if it is tested with several workloads.
+    let subject = if variants.len() == all { bugs } else { format!("{all} tests of {bugs}") };
+    let mut lines = vec![format!("{subject}: {found} found, {missed} missed, {alarms} with false positives.")];
     let witnesses: Vec<Witness> = table.rows().filter_map(witness).collect();
     lines.extend(Medians::of(&witnesses).map(|medians| {
         format!(
@@ -255,6 +258,13 @@ mod tests {
         assert_eq!(small, format!("The median smallest example has {description}"));
         assert!(summary(&table(&[(4, 1)]))[1].contains("4 faults and 1 operation, which misses the target"));
         assert_eq!(summary(&Table { rows: vec![row(&missed(0), None)], ..empty() }).len(), 1, "nothing was shrunk");
+    }
+
+    #[test]
+    fn a_variant_with_two_rows_counts_as_one_bug() {
+        let mut table = table(&[(1, 1), (2, 2), (3, 3)]);
+        table.rows[1][0] = BUGS[0].system.into();
+        assert!(summary(&table)[0].starts_with("3 tests of 2 bugs: "));
     }
 
     #[test]
