@@ -94,7 +94,7 @@ pub(super) fn views(lesson: &Lesson, story: &Story<'_>) -> Vec<(String, Vec<(u64
 }
 
 fn view(lesson: &Lesson, operation: &Operation<'_>) -> Vec<(u64, View)> {
-    let view = |role: &str, holds| View { role: role.to_owned(), holds };
+    let view = |role: &str, holds| View { role: role.to_owned(), holds, ..View::default() };
     let value = lesson.value_in(&words::asked(operation));
     let value = value.map(|value| Held { value, ..Held::default() }).into_iter().collect();
     let asks = match operation.f() {

@@ -8,7 +8,6 @@ use serde::Serialize;
 use super::clients;
 use super::lesson::Lesson;
 use super::messages::Message;
-use super::nodes::LAST_SAW;
 use super::playback::{Held, View, ms};
 use crate::recording::log;
 use crate::report::story::Story;
@@ -56,7 +55,7 @@ pub(super) fn of(
     events.extend(of_messages(lesson, messages));
     events.extend(of_logs(lesson, story));
     for change in changes(lesson, hosts) {
-        let sentences = [role(story, &change), holds(lesson, &change)];
+        let sentences = [role(&change), holds(lesson, &change)];
         let says = sentences.into_iter().flatten().collect::<Vec<String>>().join(" ");
         if !says.is_empty() {
             events.push(Event::new(change.at, says));
@@ -157,30 +156,24 @@ fn changes<'a>(lesson: &Lesson, hosts: &'a [(String, Vec<(u64, View)>)]) -> Vec<
 }
 
 /// `n2 is now the primary, epoch 1.`
-fn role(story: &Story<'_>, change: &Change<'_>) -> Option<String> {
+fn role(change: &Change<'_>) -> Option<String> {
     let role = &change.after.role;
     // what a node heard is told by the message
-    if *role == change.before.role || role.is_empty() || role == LAST_SAW {
+    if *role == change.before.role || role.is_empty() || change.after.is_inferred {
         return None;
     }
-    let is_leader = story.recording.contents.annotations.roles.values().any(|it| it.is_leader && it.name == *role);
-    let (are, article) = match change.nodes.as_slice() {
-        [_] if is_leader => ("is", "the "),
-        [_] => ("is", "a "),
-        _ => ("are", ""),
+    let verb = match change.nodes.as_slice() {
+        [_] if change.after.is_leader => "is now the",
+        [_] => "is now a",
+        _ => "each become a",
     };
-    let role = if change.nodes.len() > 1 {
-        role.replacen("replica", "replicas", 1).replacen("follower", "followers", 1)
-    } else {
-        role.clone()
-    };
-    Some(format!("{} {are} now {article}{role}.", words::listed(&change.nodes)))
+    Some(format!("{} {verb} {role}.", words::listed(&change.nodes)))
 }
 
 /// `n1 replaces soup with pizza.`
 fn holds(lesson: &Lesson, change: &Change<'_>) -> Option<String> {
     let (before, after) = (&change.before.holds, &change.after.holds);
-    if before == after || change.after.role == LAST_SAW {
+    if before == after || change.after.is_inferred {
         return None;
     }
     let verb = |one: &'static str, many| if change.nodes.len() == 1 { one } else { many };

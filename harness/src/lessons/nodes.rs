@@ -11,7 +11,7 @@ use crate::report::flights::{Flight, host};
 use crate::report::story::Story;
 
 /// The label of a node that does not report its state. It precedes the last value that the node received.
-pub(super) const LAST_SAW: &str = "last saw";
+const LAST_SAW: &str = "last saw";
 
 /// What each node shows, from when on. One that never says what it has can show what it last heard of it.
 pub(super) fn views(lesson: &Lesson, story: &Story<'_>, flights: &[Flight<'_>]) -> Vec<(String, Vec<(u64, View)>)> {
@@ -27,12 +27,16 @@ pub(super) fn views(lesson: &Lesson, story: &Story<'_>, flights: &[Flight<'_>]) 
 fn said(lesson: &Lesson, story: &Story<'_>, name: &str) -> Option<Vec<(u64, View)>> {
     let mut views: Vec<(u64, View)> = Vec::new();
     let (mut role, mut holds) = (String::new(), BTreeMap::<usize, Vec<Held>>::new());
-    let mut speaks = false;
+    let (mut is_leader, mut speaks) = (false, false);
     for (index, state) in story.recording.states.iter().enumerate().filter(|(_, state)| *state.node == *name) {
         match &state.says {
-            Says::Nothing => (role, holds) = Default::default(),
+            Says::Nothing => (role, is_leader, holds) = Default::default(),
             // in which term or epoch is beside the point of every lesson
-            Says::Role(said) => role.clone_from(story.recording.role(said).map_or(said, |typed| &typed.name)),
+            Says::Role(said) => {
+                let typed = story.recording.role(said);
+                role.clone_from(typed.map_or(said, |typed| &typed.name));
+                is_leader = typed.is_some_and(|typed| typed.is_leader);
+            }
             Says::Holds(key, value) => {
                 let Some(link) = lesson.link(key) else { continue };
                 speaks = true;
@@ -40,7 +44,12 @@ fn said(lesson: &Lesson, story: &Story<'_>, name: &str) -> Option<Vec<(u64, View
                 holds.insert(link, value.as_deref().map_or_else(Vec::new, |text| lesson.held(link, text, version)));
             }
         }
-        let view = View { role: role.clone(), holds: holds.values().flatten().cloned().collect() };
+        let view = View {
+            role: role.clone(),
+            is_leader,
+            is_inferred: false,
+            holds: holds.values().flatten().cloned().collect(),
+        };
         let at = ms(state.at);
         views.retain(|(since, _)| *since != at);
         if views.last().is_none_or(|(_, last)| *last != view) {
@@ -54,7 +63,12 @@ fn heard(lesson: &Lesson, story: &Story<'_>, name: &str, flights: &[Flight<'_>])
     let mut heard: Vec<(u64, View)> = Vec::new();
     for flight in flights.iter().filter(|flight| host(story, flight.to) == name) {
         let (Some(at), Some(value)) = (flight.arrived(), lesson.value_in(&flight.text())) else { continue };
-        let view = View { role: LAST_SAW.to_owned(), holds: vec![Held { value, ..Held::default() }] };
+        let view = View {
+            role: LAST_SAW.to_owned(),
+            is_leader: false,
+            is_inferred: true,
+            holds: vec![Held { value, ..Held::default() }],
+        };
         heard.push((ms(at), view));
     }
     heard.sort_by_key(|(at, _)| *at);

@@ -31,6 +31,11 @@ pub(super) struct Held {
 pub(super) struct View {
     /// A node's role, or what a client does.
     pub(super) role: String,
+    /// Whether the node considers itself the leader.
+    pub(super) is_leader: bool,
+    /// Whether `holds` is the last value that the node received, because the node does not report its state.
+    #[serde(skip)]
+    pub(super) is_inferred: bool,
     /// What it has.
     pub(super) holds: Vec<Held>,
 }

@@ -56,7 +56,7 @@
       box.view = view;
       box.querySelector('.role').textContent = view.role;
       box.querySelector('.holds').replaceChildren(...view.holds.flatMap(held => [' ', chip(held)]));
-      box.classList.toggle('leads', /^(primary|leader)/.test(view.role));
+      box.classList.toggle('leads', view.is_leader);
     }
   };
 

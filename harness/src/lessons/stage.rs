@@ -67,9 +67,8 @@ fn wall(lesson: &Lesson, cut: &Cut) -> (Place, Place) {
 fn host(lesson: &Lesson, name: &str, view: &View) -> Markup {
     let (x, y) = place(lesson, name);
     let kind = if lesson.clients.contains(&name) { "client" } else { "node" };
-    let leads = ["primary", "leader"].iter().any(|word| view.role.starts_with(word));
     html! {
-        div.host.leads[leads] .(kind) data-host=(name) style=(format!("left:{x}%;top:{y}%")) {
+        div.host.leads[view.is_leader] .(kind) data-host=(name) style=(format!("left:{x}%;top:{y}%")) {
             b { (name) } " " span.role { (view.role) }
             span.holds { @for held in &view.holds { " " (value(lesson, held)) } }
         }

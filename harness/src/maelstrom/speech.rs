@@ -153,9 +153,9 @@ impl Speech {
 
     async fn lose_patience(self) {
         sleep(PATIENCE).await;
-        let missing = match self.0.state.borrow().awaited {
-            Awaited::Init => "init",
-            Awaited::Topology => "topology",
+        let (missing, anomaly) = match self.0.state.borrow().awaited {
+            Awaited::Init => ("init", "no-init-ok"),
+            Awaited::Topology => ("topology", "no-topology-ok"),
             Awaited::Nothing => return,
         };
         let text = format!(
@@ -163,7 +163,7 @@ impl Speech {
              `in_reply_to` field, and then flush standard output",
             PATIENCE.as_secs()
         );
-        mistakes::note(&self.0.name, if missing == "init" { "no-init-ok" } else { "no-topology-ok" }, text);
+        mistakes::note(&self.0.name, anomaly, text);
     }
 
     fn arrives(&self, line: &[u8]) {
