@@ -6,7 +6,8 @@ use std::time::Duration;
 use super::output::{self, say};
 use super::replay::{Consent, check_repeats, compare, on_other_engine, rerun};
 use super::smallest::{Smallest, now};
-use super::{Failure, bar, cores, interrupt, named_run, tell_evidence};
+use super::summary::print_summary;
+use super::{Failure, bar, cores, interrupt, named_run};
 use crate::again::Caller;
 use crate::capsule;
 use crate::real_duration;
@@ -111,9 +112,8 @@ fn tell(before: &Size, shrunk: &Shrunk, folder: &Path, budget: Duration) {
         format!("The {budget} budget ran out after {runs} runs. The result may not be minimal; try a larger --budget.")
     });
     say("The shrunk run was replayed twice with identical results.");
-    if let Some(evidence) = trial.results.evidence_of(signature) {
-        tell_evidence(evidence);
-    }
+    say("");
+    print_summary(trial, trial.results.evidence_of(signature));
     say(&format!("report  {}", folder.join("report.html").display()));
     say(&format!("replay  {}", Caller::here().replay(&folder.join("capsule.json"))));
 }

@@ -103,7 +103,7 @@ fn story(Smallest { before, shrunk, .. }: &Smallest) {
 }
 
 /// Prints the top of the report. The checker's raw evidence follows only with `--verbose`.
-fn print_summary(Trial { case, recording, results }: &Trial, evidence: Option<&Evidence>) {
+pub(super) fn print_summary(Trial { case, recording, results }: &Trial, evidence: Option<&Evidence>) {
     let report = Report { case, recording, results, replay: "", frequency: None };
     say_finding(&report.heading());
     report.summary().iter().for_each(|(label, line)| output::say_named(label, line));

@@ -291,7 +291,8 @@ fn unusable(case: &Case, recording: &Recording) -> Option<String> {
     Some(format!(
         "no request succeeded. The last request to {} failed: {}. Look for errors in log.txt, then check the \
          requests, `startup_timeout` and `request_timeout` in the config file",
-        last.node, last.reason
+        last.node,
+        last.reason.trim_end()
     ))
 }
 

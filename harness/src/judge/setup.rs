@@ -94,7 +94,8 @@ impl Run<'_> {
         let first = writes.first()?.operation.completion?;
         let is_so =
             writes.len() >= ENOUGH && !writes.iter().any(Access::is_ok) && self.disturbances.none_until(first.time);
-        let error = first.error.as_deref().filter(|_| is_so)?;
+        // The recorded error ends with a space if the response has no body.
+        let error = first.error.as_deref().filter(|_| is_so)?.trim_end();
         Some(format!(
             "no write was acknowledged. The first write failed: {error}. Check that the nodes form a cluster, \
              and that the write request and its `ok` key are correct"

@@ -3,8 +3,8 @@
 //! Checkers provide both through a typed [`Finding`]. For evidence without a finding, the title comes from the anomaly's
 //! stable name and the description is the checker's summary.
 
-use netsplit_checker::Evidence;
 use netsplit_checker::finding::{Context, Finding};
+use netsplit_checker::{Evidence, Operation};
 
 use super::story::Story;
 use super::words;
@@ -61,12 +61,45 @@ const TITLES: &[(&str, &str, &str)] = &[
     ("unfit-answer", PROTOCOL, "sent a response that does not match its request"),
     ("unknown-dest", PROTOCOL, "sent a message to an unknown node"),
     ("unknown-src", PROTOCOL, "sent a message with the wrong src"),
+    // Kafka-style logs
+    ("duplicate", "Duplicate message", "stored one message at two offsets"),
+    ("inconsistent-offsets", "Conflicting offsets", "stored two messages at one offset"),
+    ("int-nonmonotonic-poll", OUT_OF_ORDER, "moved a consumer backward in a log"),
+    ("int-nonmonotonic-send", OUT_OF_ORDER, "stored the messages of one producer out of order"),
+    ("int-poll-skip", "Skipped message", "let a consumer skip a message"),
+    ("nonmonotonic-poll", OUT_OF_ORDER, "moved a consumer backward in a log"),
+    ("nonmonotonic-send", OUT_OF_ORDER, "stored the messages of one producer out of order"),
+    ("poll-skip", "Skipped message", "let a consumer skip a message"),
+    ("precommitted-read", "Uncommitted read", "delivered a message before it was committed"),
+    ("unseen", "Lost message", "never delivered an acknowledged message"),
     // Other checkers
+    ("cyclic-versions", "Inconsistent versions", "returned versions of one key that have no valid order"),
+    ("duplicated", "Duplicate ID", "returned the same ID twice"),
     ("lost", "Lost write", "dropped an acknowledged write"),
     ("lost-write", "Lost write", "dropped an acknowledged write"),
     ("stale-read", "Stale read", "returned an outdated value"),
     ("two-holders", "Two lock holders", "granted a lock that was already held"),
 ];
+/// Anomalies of sequentially or causally consistent registers, in the same form. Their summaries name operations only by
+/// index, so the description adds the request and the response of each operation.
+const REGISTER_TITLES: &[(&str, &str, &str)] = &[
+    ("BogusRefusal", "Wrong rejection", "rejected a write whose condition was met"),
+    ("CyclicCF", CAUSALITY, "let clients see writes in conflicting orders"),
+    ("CyclicCO", CAUSALITY, "returned a value that depends on the read itself"),
+    ("CyclicHB", CAUSALITY, MISSED_PREDECESSOR),
+    ("ThinAirRead", "Unexpected value", "returned a value that no client had written"),
+    ("WriteCOInitRead", CAUSALITY, MISSED_PREDECESSOR),
+    ("WriteCORead", CAUSALITY, MISSED_PREDECESSOR),
+    ("WriteHBInitRead", CAUSALITY, MISSED_PREDECESSOR),
+    ("not-sequential", "Not sequentially consistent", "returned results that no order of the operations explains"),
+];
+
+/// Maximum number of operations whose requests and responses a description lists.
+const MAX_LISTED_OPERATIONS: usize = 8;
+
+const CAUSALITY: &str = "Causality violation";
+const MISSED_PREDECESSOR: &str = "let a read miss a write that causally precedes it";
+const OUT_OF_ORDER: &str = "Messages out of order";
 const NO_ORDER: &str = "committed transactions that have no valid order";
 const PROTOCOL: &str = "Protocol error";
 
@@ -78,7 +111,7 @@ pub(super) fn title(story: &Story<'_>, evidence: &Evidence) -> String {
         return format!("{}: {system} {}", title.name, title.predicate);
     }
     let anomaly = words::clipped(&evidence.anomaly);
-    match TITLES.iter().find(|(known, ..)| *known == anomaly) {
+    match TITLES.iter().chain(REGISTER_TITLES).find(|(known, ..)| *known == anomaly) {
         // Adya's names, such as G1c, are the terms that readers search for.
         Some((_, name, predicate)) if anomaly.starts_with('G') => format!("{name} ({anomaly}): {system} {predicate}"),
         Some((_, name, predicate)) => format!("{name}: {system} {predicate}"),
@@ -100,7 +133,19 @@ pub(super) fn description(story: &Story<'_>, evidence: &Evidence) -> String {
         // The first two steps are the observations that contradict each other, with their times.
         sentences.extend(evidence.steps.iter().take(2).map(|step| words::clipped_to(step, MAX_SUMMARY_CHARS)));
     }
+    if REGISTER_TITLES.iter().any(|(known, ..)| *known == evidence.anomaly)
+        && evidence.operations.len() <= MAX_LISTED_OPERATIONS
+    {
+        sentences.extend(evidence.operations.iter().filter_map(|&index| story.operation(index)).map(request));
+    }
     sentences.iter().map(|sentence| sentence.trim_end_matches('.')).collect::<Vec<_>>().join(". ")
+}
+
+/// Returns a sentence such as `#4 at n1 (process 2) was read "k" → 1`.
+fn request(operation: &Operation<'_>) -> String {
+    let at = operation.invocation.node.as_deref().map(|node| format!(" at {node}")).unwrap_or_default();
+    let request = words::clipped(&words::asked_and_answered(operation));
+    format!("#{}{at} (process {}) was {request}", operation.index(), operation.process())
 }
 
 fn is_node_invariant(story: &Story<'_>, evidence: &Evidence) -> bool {
@@ -112,7 +157,7 @@ fn is_node_invariant(story: &Story<'_>, evidence: &Evidence) -> bool {
 }
 
 /// Returns the typed form of `evidence`. The steps are not compared, because a deployment may add steps.
-fn finding<'s>(story: &'s Story<'_>, evidence: &Evidence) -> Option<&'s Finding> {
+pub(super) fn finding<'s>(story: &'s Story<'_>, evidence: &Evidence) -> Option<&'s Finding> {
     story.findings().iter().find(|finding| {
         let Evidence { anomaly, summary, operations, key, .. } = finding.evidence();
         (anomaly, summary, operations, key)

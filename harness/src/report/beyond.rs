@@ -9,10 +9,13 @@ use super::story::Story;
 pub(super) fn describe(story: &Story<'_>) -> Vec<&'static Failure> {
     let beyond = story.case.beyond();
     let happened = |family: &str| story.case.schedule.iter().any(|step| step.fault.family() == family);
-    let is_stuck = story.witness().is_none();
+    let anomaly = story.witness().map_or(STUCK, |(_, evidence)| evidence.anomaly.as_str());
     let tells = |(family, failure): &&(&str, Failure)| {
         // what is said of nodes that stay down is not said of those that answer
-        let fits = is_stuck || !failure.anomalies.contains(&STUCK);
+        let fits = match failure.anomalies {
+            [] => !UNRESPONSIVE.contains(&anomaly),
+            anomalies => anomalies.contains(&anomaly),
+        };
         beyond.contains(family) && happened(family) && fits
     };
     TOLD.iter().filter(tells).map(|(_, failure)| failure).collect()
@@ -33,6 +36,9 @@ const DUPLICATION: &str = "duplication";
 
 /// A node did not come back.
 const STUCK: &str = "stuck";
+
+/// The failures in which nodes stop responding. A failure mode with an empty list of anomalies explains all other failures.
+const UNRESPONSIVE: &[&str] = &[STUCK, "unanswered", "unavailable"];
 
 const CHECKSUM: &str = "Protect every record with a checksum, and repair a damaged record from a replica (Alagappan et al., \
      \"Protocol-Aware Recovery for Consensus-Based Storage\", FAST 2018).";
@@ -126,7 +132,7 @@ pub(super) const TOLD: &[(&str, Failure)] = &[
     (
         "failed-sync",
         Failure {
-            anomalies: &[],
+            anomalies: UNRESPONSIVE,
             steps: &[
                 "A sync fails, so the node cannot know which recent writes are durable. Retrying does not help, \
                  because the next sync succeeds without writing the lost data (Rebello et al., \"Can \
@@ -141,7 +147,7 @@ pub(super) const TOLD: &[(&str, Failure)] = &[
     (
         "disk-full",
         Failure {
-            anomalies: &[],
+            anomalies: UNRESPONSIVE,
             steps: &[
                 "A disk is full, so the node cannot store new data.",
                 "Writes are rejected or left incomplete. A node that must write during startup cannot start.",
@@ -154,7 +160,7 @@ pub(super) const TOLD: &[(&str, Failure)] = &[
     (
         "slow-disk",
         Failure {
-            anomalies: &[],
+            anomalies: UNRESPONSIVE,
             steps: &[
                 "Every sync is slow, and each durable write waits for a sync.",
                 "Requests queue up until the clients time out without learning the outcome.",
@@ -166,3 +172,23 @@ pub(super) const TOLD: &[(&str, Failure)] = &[
         },
     ),
 ];
+
+#[cfg(test)]
+mod tests {
+    use netsplit_nemesis::{DiskTrouble, Fault, Step};
+
+    use super::*;
+    use crate::report::Report;
+    use crate::shrink::tests::found;
+
+    #[test]
+    fn a_slow_disk_does_not_explain_a_stale_read() {
+        let (mut trial, _) = found("redis-stale-cache", "register", "none");
+        let fault = Fault::Disk { hosts: vec!["n1".to_owned().into()], trouble: DiskTrouble::Slow(100) };
+        trial.case.plan.schedule = vec![Step { id: 1, at_ms: 400, lasts_ms: 200, mid_sync: false, fault }];
+        assert!(trial.case.beyond().contains(&"slow-disk"));
+        let (case, recording, results) = (&trial.case, &trial.recording, &trial.results);
+        let story = Story::of(&Report { case, recording, results, replay: "", frequency: None });
+        assert_eq!(describe(&story), Vec::<&Failure>::new());
+    }
+}

@@ -2,19 +2,20 @@
 //! messages about the same object. A reader follows by it how the system got there.
 
 use std::collections::BTreeSet;
+use std::fmt;
 use std::time::Duration;
 
 use maud::html;
 use netsplit_checker::{Evidence, Operation, Value};
+use serde::Serialize;
 
 use super::axis::Axis;
 use super::document::Block;
 use super::flights::{self, Fate, Flight, Names, host};
 use super::log_relevance::{self, Ranked, Relevance};
-use super::node_states::{self, Change};
 use super::story::Story;
 use super::table::{Row, Table};
-use super::{program_cause, timeline, words};
+use super::{node_states, program_cause, timeline, words};
 use crate::plan::CLIENTS;
 
 /// The longest table.
@@ -35,10 +36,78 @@ enum Weight {
     Message,
 }
 
+/// The origin of an event.
+enum Source {
+    /// The client with this process number.
+    Client(u64),
+    /// The start or the end of the fault of a step.
+    Fault { step: u32, is_end: bool },
+    /// Hosts that logged the same line, or a host that exited.
+    Hosts(Vec<String>),
+    /// A message to one or more hosts.
+    Message { from: String, to: Vec<String> },
+}
+
+impl fmt::Display for Source {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Source::Client(process) => write!(f, "client {process}"),
+            Source::Fault { .. } => f.write_str("fault"),
+            Source::Hosts(hosts) => f.write_str(&hosts.join(", ")),
+            Source::Message { from, to } => write!(f, "{from} → {}", to.join(", ")),
+        }
+    }
+}
+
+/// The rows of the table that concern one node, by their index. `moments.js` reads this structure.
+#[derive(Debug, Default, PartialEq, Eq, Serialize)]
+struct NodeRows {
+    /// The row at which each fault starts, and the row at which it ends, if the table includes the end.
+    faults: Vec<(usize, Option<usize>)>,
+    /// The rows of the node's log lines and exits.
+    events: Vec<usize>,
+    /// The rows of the node's messages, each with a label such as `to n2` or `from n1`.
+    messages: Vec<(usize, String)>,
+}
+
+impl NodeRows {
+    fn of(story: &Story<'_>, events: &[Event], node: &str) -> NodeRows {
+        let mut rows = NodeRows::default();
+        let includes = |hosts: &[String]| hosts.iter().any(|host| host == node);
+        for (row, event) in events.iter().enumerate() {
+            match &event.who {
+                Source::Fault { step, is_end: false } if is_hit(story, *step, node) => {
+                    let is_its_end =
+                        |it: &Event| matches!(it.who, Source::Fault { step: id, is_end: true } if id == *step);
+                    rows.faults.push((row, events.iter().position(is_its_end)));
+                }
+                Source::Hosts(hosts) if includes(hosts) => rows.events.push(row),
+                Source::Message { from, to } if from == node => {
+                    rows.messages.push((row, format!("to {}", to.join(", "))))
+                }
+                Source::Message { from, to } if includes(to) => rows.messages.push((row, format!("from {from}"))),
+                Source::Client(_) | Source::Fault { .. } | Source::Hosts(_) | Source::Message { .. } => {}
+            }
+        }
+        rows
+    }
+}
+
+/// Returns whether the fault of a step targets `node`. A partition without targets hits both ends of each blocked link.
+fn is_hit(story: &Story<'_>, step: u32, node: &str) -> bool {
+    let Some(step) = story.case.schedule.iter().find(|it| it.id == step) else { return false };
+    let targets = flights::aimed_at(story, step);
+    if !step.fault.targets().is_empty() {
+        return targets.iter().any(|host| host == node);
+    }
+    let blocks = |from: &str, to: &str| step.fault.blocks(&targets, from, to);
+    story.case.cluster().everyone().iter().any(|other| blocks(node, other) || blocks(other, node))
+}
+
 struct Event {
     at: Duration,
     weight: Weight,
-    who: String,
+    who: Source,
     text: String,
     operation: Option<u64>,
 }
@@ -46,7 +115,8 @@ struct Event {
 /// The table, with each node's state at the moment that a reader chooses; `None` where no operation was asked.
 pub(super) fn blocks(story: &Story<'_>, evidence: &Evidence, operations: &[&Operation<'_>]) -> Option<Vec<Block>> {
     let names = names(story, evidence, operations);
-    let (moments, table) = table(story, evidence, operations, &names)?;
+    let (events, table) = table(story, evidence, operations, &names)?;
+    let moments: Vec<Duration> = events.iter().map(|event| event.at).collect();
     let states = node_states::at(story, &names, &moments);
     let headings = [&states.headings[..], &["fault", "last event", "last related message"]].concat();
     let figure = html! {
@@ -56,7 +126,9 @@ pub(super) fn blocks(story: &Story<'_>, evidence: &Evidence, operations: &[&Oper
                 thead { tr { th scope="col" { "node" } @for heading in &headings { th scope="col" { (heading) } } } }
                 tbody {
                     @for (node, changes) in &states.nodes {
-                        tr data-states=(changes_as_json(changes)) { th scope="row" { (node) } @for _ in &headings { td {} } }
+                        tr data-states=(to_json(changes)) data-rows=(to_json(&NodeRows::of(story, &events, node))) {
+                            th scope="row" { (node) } @for _ in &headings { td {} }
+                        }
                     }
                 }
             }
@@ -65,17 +137,17 @@ pub(super) fn blocks(story: &Story<'_>, evidence: &Evidence, operations: &[&Oper
     Some(vec![Block::Figure(figure, String::new()), Block::Table(table)])
 }
 
-fn changes_as_json(changes: &[Change]) -> String {
-    serde_json::to_string(changes).expect("numbers and strings serialize to JSON")
+fn to_json(value: &impl Serialize) -> String {
+    serde_json::to_string(value).expect("numbers and strings serialize to JSON")
 }
 
-/// The table, and the time of each row.
+/// Returns the event of each row, and the table.
 fn table(
     story: &Story<'_>,
     evidence: &Evidence,
     operations: &[&Operation<'_>],
     names: &BTreeSet<String>,
-) -> Option<(Vec<Duration>, Table)> {
+) -> Option<(Vec<Event>, Table)> {
     let from = operations.iter().map(|operation| operation.invocation.time).min()?;
     let last = operations.iter().map(|operation| ended(operation).unwrap_or(operation.invocation.time)).max()?;
     let to = if program_cause::is_lost_until_end(evidence) { story.end } else { last };
@@ -98,11 +170,10 @@ fn table(
     let mut kept: Vec<Event> =
         events.into_iter().enumerate().filter(|(at, _)| shown.contains(at)).map(|(_, event)| event).collect();
     kept.sort_by_key(|event| event.at);
-    let moments = kept.iter().map(|event| event.at).collect();
     let axis = Axis::around(timeline::spans(story, operations));
     let mut table = Table::words("Events in chronological order", &["time", "source", "event"]);
     table.left_out = left_out;
-    table.rows.extend(kept.into_iter().map(|event| Row {
+    table.rows.extend(kept.iter().map(|event| Row {
         operation: None,
         x: Some(axis.x(event.at)),
         class: match event.weight {
@@ -111,9 +182,9 @@ fn table(
             Weight::Operation | Weight::Node(_) => "",
             Weight::Message => "missed",
         },
-        cells: vec![words::at(event.at), event.who, event.text],
+        cells: vec![words::at(event.at), event.who.to_string(), event.text.clone()],
     }));
-    Some((moments, table))
+    Some((kept, table))
 }
 
 /// What is left of the main phase of a shrunk run beside the witness: no contradiction names it, but it leads there.
@@ -139,7 +210,7 @@ fn of_operation(operation: &Operation<'_>) -> Vec<Event> {
     let event = |at, text| Event {
         at,
         weight: Weight::Operation,
-        who: format!("client {}", operation.process()),
+        who: Source::Client(operation.process()),
         text,
         operation: Some(index),
     };
@@ -156,12 +227,18 @@ fn of_operation(operation: &Operation<'_>) -> Vec<Event> {
 
 /// The beginnings and ends of the faults that hit something before the last answer.
 fn of_faults(story: &Story<'_>, to: Duration) -> Vec<Event> {
-    let event = |at, text| Event { at, weight: Weight::Fault, who: "fault".to_owned(), text, operation: None };
     let hit = story.faults().filter(|fault| fault.effective && fault.from <= to);
     let both = hit.flat_map(|fault| {
+        let event = |at, is_end, text| Event {
+            at,
+            weight: Weight::Fault,
+            who: Source::Fault { step: fault.step, is_end },
+            text,
+            operation: None,
+        };
         let name = words::clipped(&fault.name);
-        let end = (fault.to > fault.from && fault.to <= to).then(|| event(fault.to, format!("ended: {name}")));
-        std::iter::once(event(fault.from, name)).chain(end)
+        let end = (fault.to > fault.from && fault.to <= to).then(|| event(fault.to, true, format!("ended: {name}")));
+        std::iter::once(event(fault.from, false, name)).chain(end)
     });
     both.collect()
 }
@@ -171,7 +248,7 @@ fn of_exits(story: &Story<'_>, from: Duration, to: Duration) -> Vec<Event> {
     let exits = story.recording.exits.iter().map(|exit| Event {
         at: Duration::from_millis(exit.at_ms),
         weight: Weight::Fault,
-        who: exit.host.clone(),
+        who: Source::Hosts(vec![exit.host.clone()]),
         text: format!("exited: {}", words::clipped_to(&exit.reason, LONGEST)),
         operation: None,
     });
@@ -188,12 +265,15 @@ fn of_nodes(story: &Story<'_>, from: Duration, to: Duration) -> Vec<Event> {
     for Ranked { line, text, relevance } in lines.into_iter().filter(|one| !deployment.is_message(one.line.text)) {
         let text = words::clipped_to(&text, LONGEST);
         match events.iter_mut().rev().take(4).find(|event| event.text == text && event.at == line.at) {
-            Some(same) if same.who.split(", ").any(|host| host == line.host) => {}
-            Some(same) => same.who = format!("{}, {}", same.who, line.host),
-            None => events.push(Event {
+            Some(Event { who: Source::Hosts(hosts), .. }) => {
+                if hosts.iter().all(|host| host != line.host) {
+                    hosts.push(line.host.to_owned());
+                }
+            }
+            _ => events.push(Event {
                 at: line.at,
                 weight: Weight::Node(relevance),
-                who: line.host.to_owned(),
+                who: Source::Hosts(vec![line.host.to_owned()]),
                 text,
                 operation: None,
             }),
@@ -231,11 +311,13 @@ fn of_messages(story: &Story<'_>, names: &BTreeSet<String>, from: Duration, to: 
         let text = format!("{}{}", words::clipped_to(&text, LONGEST), fate(&flight));
         let same = (flight.from, flight.sent, text.clone());
         match events.last_mut() {
-            Some(event) if last.as_ref() == Some(&same) => event.who = format!("{}, {}", event.who, ends[1]),
+            Some(Event { who: Source::Message { to: receivers, .. }, .. }) if last.as_ref() == Some(&same) => {
+                receivers.push(ends[1].to_owned())
+            }
             _ => events.push(Event {
                 at: flight.sent,
                 weight: Weight::Message,
-                who: format!("{} → {}", ends[0], ends[1]),
+                who: Source::Message { from: ends[0].to_owned(), to: vec![ends[1].to_owned()] },
                 text,
                 operation: None,
             }),
@@ -269,8 +351,34 @@ mod tests {
         let write = &story.operations[0];
         let (operations, culprit) = (vec![write.index()], Some(write.index()));
         let evidence = Evidence { anomaly: "lost".into(), operations, culprit, ..Evidence::default() };
-        let (moments, _) = table(&story, &evidence, &[write], &BTreeSet::new()).expect("the evidence has an operation");
+        let (events, _) = table(&story, &evidence, &[write], &BTreeSet::new()).expect("the evidence has an operation");
         let last_fault = story.faults().filter(|fault| fault.effective).last().expect("the run has a fault");
-        assert!(last_fault.from > story.ends(write) && moments.contains(&last_fault.from));
+        assert!(last_fault.from > story.ends(write) && events.iter().any(|event| event.at == last_fault.from));
+    }
+
+    #[test]
+    fn each_node_gets_the_rows_of_its_own_faults_log_lines_and_messages() {
+        let (trial, _) = found("redis-everysec", "set", "power-loss");
+        let (case, recording, results) = (&trial.case, &trial.recording, &trial.results);
+        let story = Story::of(&Report { case, recording, results, replay: "", frequency: None });
+        let step = &case.schedule[0];
+        let node = flights::aimed_at(&story, step).remove(0);
+        let sources = [
+            Source::Fault { step: step.id, is_end: false },
+            Source::Hosts(vec!["other".into(), node.clone()]),
+            Source::Message { from: "other".into(), to: vec![node.clone()] },
+            Source::Fault { step: step.id, is_end: true },
+        ];
+        let events = sources.map(|who| Event {
+            at: Duration::ZERO,
+            weight: Weight::Fault,
+            who,
+            text: String::new(),
+            operation: None,
+        });
+        let expected =
+            NodeRows { faults: vec![(0, Some(3))], events: vec![1], messages: vec![(2, "from other".into())] };
+        assert_eq!(NodeRows::of(&story, &events, &node), expected);
+        assert_eq!(NodeRows::of(&story, &events, "unrelated"), NodeRows::default());
     }
 }

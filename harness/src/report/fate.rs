@@ -5,7 +5,8 @@ use std::fmt;
 use std::time::Duration;
 
 use netsplit_checker::{Evidence, Operation, Value};
-use netsplit_systems::node::monitor::states::Says;
+use netsplit_systems::annotations::Role;
+use netsplit_systems::node::monitor::states::{NodeState, Says};
 
 use super::headline::LONGEST_REASON;
 use super::story::Story;
@@ -30,8 +31,11 @@ pub(super) enum FactKind<'r> {
     Acknowledged { write: u64, holders: Vec<&'r str> },
     /// The node reported a leading role that differs from its previous role.
     Elected { node: &'r str, role: String },
-    /// The last running node that held the value discarded it or stopped. No node held it again before the read ended.
-    Dropped { node: &'r str, has_stopped: bool },
+    /// The last running nodes that held the value discarded it or stopped, all at the same time. No node held it again
+    /// before the read ended.
+    Dropped { nodes: Vec<&'r str>, has_stopped: bool },
+    /// The node that served the read had not finished loading its data when the read started.
+    Starting { read: u64, node: &'r str },
     /// These nodes held the value when the read started, and `node` did not hold it at any time during the read.
     Behind { read: u64, write: u64, node: &'r str, holders: Vec<&'r str> },
 }
@@ -45,11 +49,14 @@ impl fmt::Display for Fact<'_> {
                 write!(f, "At {at}, when #{write} was acknowledged, {only}{} had applied it.", words::listed(holders))
             }
             FactKind::Elected { node, role } => write!(f, "At {at}, {node} became {role}."),
-            FactKind::Dropped { node, has_stopped: true } => {
-                write!(f, "At {at}, {node} went down. It was the last running node that had applied the write.")
+            FactKind::Dropped { nodes, has_stopped: true } => {
+                write!(f, "At {at}, {} went down. No other running node had the write.", words::listed(nodes))
             }
-            FactKind::Dropped { node, has_stopped: false } => {
-                write!(f, "At {at}, {node} discarded the write. No other running node had it.")
+            FactKind::Dropped { nodes, has_stopped: false } => {
+                write!(f, "At {at}, {} discarded the write. No other running node had it.", words::listed(nodes))
+            }
+            FactKind::Starting { read, node } => {
+                write!(f, "When #{read} was sent, {node} was still starting and had not finished loading its data.")
             }
             FactKind::Behind { read, write, node, holders } => {
                 let holders = words::listed(holders);
@@ -72,6 +79,26 @@ pub(super) fn sentences(story: &Story<'_>) -> Option<String> {
 pub(super) fn facts<'r>(story: &'r Story<'_>) -> Option<(String, Vec<Fact<'r>>)> {
     let (_, evidence) = story.witness()?;
     let read = story.operation(evidence.culprit?)?;
+    let (value, mut facts) = trace(story, evidence, read).unwrap_or_default();
+    facts.extend(starting(story, read));
+    facts.sort_by_key(|fact| fact.at);
+    (!facts.is_empty()).then_some((value, facts))
+}
+
+/// Returns a fact if the node that served `read` last reported that it was starting.
+fn starting<'r>(story: &'r Story<'_>, read: &Operation<'_>) -> Option<Fact<'r>> {
+    let (at, node) = (read.invocation.time, read.invocation.node.as_deref()?);
+    let is_role_change = |state: &&NodeState| *state.node == *node && !matches!(state.says, Says::Holds(..));
+    let latest = story.states().iter().filter(is_role_change).rfind(|state| state.at <= at)?;
+    let Says::Role(role) = &latest.says else { return None };
+    // A node that finished loading during the read may have served the read from its loaded data.
+    let is_unchanged = !story.states().iter().filter(is_role_change).any(|it| at < it.at && it.at <= story.ends(read));
+    (is_unchanged && *story.recording.role(role)? == Role::starting())
+        .then(|| Fact { at, kind: FactKind::Starting { read: read.index(), node: &latest.node } })
+}
+
+/// Returns the value that `read` missed, and the facts about the nodes that held the value.
+fn trace<'r>(story: &'r Story<'_>, evidence: &Evidence, read: &Operation<'_>) -> Option<(String, Vec<Fact<'r>>)> {
     let write = match evidence.anomaly.as_str() {
         "lost" => story.write_of(evidence)?,
         "stale-read" => missed_write(story, evidence)?,
@@ -88,7 +115,11 @@ pub(super) fn facts<'r>(story: &'r Story<'_>) -> Option<(String, Vec<Fact<'r>>)>
 /// Returns the last error of the first node that failed to recover, if no checker found a violation.
 pub(super) fn last_error(story: &Story<'_>) -> Option<String> {
     let stuck = story.results.stuck.first().filter(|_| story.witness().is_none())?;
-    Some(format!("The last request to {} failed: {}.", stuck.node, words::clipped_to(&stuck.reason, LONGEST_REASON)))
+    Some(format!(
+        "The last request to {} failed: {}.",
+        stuck.node,
+        words::clipped_to(stuck.reason.trim_end(), LONGEST_REASON)
+    ))
 }
 
 /// Returns the acknowledged write of the only value that a stale read could legally return.
@@ -117,11 +148,11 @@ fn has_later_write(story: &Story<'_>, write: &Operation<'_>, read: &Operation<'_
 fn lost<'r>(story: &'r Story<'_>, write: &Operation<'_>, read: &Operation<'_>, value: &str) -> Option<Vec<Fact<'r>>> {
     let (acknowledged, until) = (write.completion?.time, story.ends(read));
     let mut copies = Copies::default();
-    let (mut holders, mut dropped) = (BTreeSet::new(), None);
+    let (mut holders, mut losses) = (BTreeSet::new(), Vec::new());
     let mut roles: BTreeMap<&str, &str> = BTreeMap::new();
     let mut elections: Vec<(Duration, &str, String)> = Vec::new();
     for state in story.states().iter().filter(|state| state.at <= until) {
-        let was_held = !copies.holders().is_empty();
+        let was_held = copies.holders().contains(&*state.node);
         copies.follow(&state.node, &state.says, value);
         if let Says::Role(role) = &state.says
             && roles.insert(&state.node, role) != Some(role)
@@ -132,15 +163,11 @@ fn lost<'r>(story: &'r Story<'_>, write: &Operation<'_>, read: &Operation<'_>, v
         }
         if state.at <= acknowledged {
             holders = copies.holders();
-        } else if was_held && copies.holders().is_empty() {
-            let has_stopped = state.says == Says::Nothing;
-            // The time of a stop is known only if a fault caused it.
-            let is_dated = !has_stopped || story.stops(&state.node).contains(&state.at);
-            dropped =
-                is_dated.then(|| Fact { at: state.at, kind: FactKind::Dropped { node: &state.node, has_stopped } });
+        } else if was_held && !copies.holders().contains(&*state.node) {
+            losses.push(state);
         }
     }
-    let dropped = dropped.filter(|_| copies.holders().is_empty() && !holders.is_empty())?;
+    let dropped = dropped(story, &losses).filter(|_| copies.holders().is_empty() && !holders.is_empty())?;
     // An initial leader, or a leader that has the value, does not explain the loss.
     elections.retain(|(at, node, _)| !holders.contains(node) && *at <= dropped.at && !at.is_zero());
     elections.reverse();
@@ -153,6 +180,19 @@ fn lost<'r>(story: &'r Story<'_>, write: &Operation<'_>, read: &Operation<'_>, v
     facts.insert(facts.partition_point(|fact| fact.at <= acknowledged), Fact { at: acknowledged, kind });
     facts.push(dropped);
     Some(facts)
+}
+
+/// Describes the latest `losses`, which are the reports with which nodes gave up the value, in chronological order.
+fn dropped<'r>(story: &Story<'_>, losses: &[&'r NodeState]) -> Option<Fact<'r>> {
+    let last = losses.last()?;
+    let (at, has_stopped) = (last.at, last.says == Says::Nothing);
+    let latest = || losses.iter().filter(|loss| loss.at == at);
+    // The time of a stop is known only if a fault caused it.
+    let is_dated = |loss: &NodeState| !has_stopped || story.stops(&loss.node).contains(&at);
+    let nodes: BTreeSet<&str> = latest().map(|loss| &*loss.node).collect();
+    latest()
+        .all(|loss| (loss.says == Says::Nothing) == has_stopped && is_dated(loss))
+        .then(|| Fact { at, kind: FactKind::Dropped { nodes: nodes.into_iter().collect(), has_stopped } })
 }
 
 /// Finds the nodes that held a value which the node that served the read lacked.

@@ -138,7 +138,7 @@ fn stuck(stuck: &Stuck) -> String {
         || "It never responded".to_owned(),
         |ms| format!("It last responded at {}", words::at(Duration::from_millis(ms))),
     );
-    let reason = words::clipped_to(&stuck.reason, LONGEST_REASON);
+    let reason = words::clipped_to(stuck.reason.trim_end(), LONGEST_REASON);
     format!(
         "Node {} failed to recover: it did not complete the final reads. {last}. The last request failed: {reason}.",
         stuck.node

@@ -30,7 +30,7 @@ pub(super) fn section(story: &Story<'_>) -> Option<Section> {
     match (cause(story), witness) {
         (Some(cause), _) => {
             blocks.push(Block::Text(
-                "This design is known to fail in the following way, which matches this run:".to_owned(),
+                "This failure typically occurs as follows. The details of this run may differ.".to_owned(),
             ));
             blocks.push(Block::Steps(cause.steps));
             blocks.push(Block::Part("How to fix it".to_owned(), remedy::blocks(story, cause.failure)));

@@ -7,24 +7,16 @@ for (const panel of document.querySelectorAll(".moments")) {
   const [states, caption] = [[...panel.querySelectorAll("tbody tr")], panel.querySelector("caption")];
   const text = row => [...row.cells].map(cell => cell.textContent);
 
-  // `n1 → n2, n3`, or `n1, n2`
-  const actors = who => who.split(" → ").map(names => names.split(", "));
+  const description = index => (index === undefined ? "" : text(moments[index])[2]);
   const state = (row, upto) => {
-    const name = row.cells[0].textContent;
     // The role and what is held, from the moment on at which the node said so.
     const [, says] = JSON.parse(row.dataset.states).findLast(([since]) => since <= upto);
-    let [fault, did, said] = ["", "", ""];
-    const isNamed = what => what.split(/[^\w.-]+/).includes(name);
-    for (const row of moments.slice(0, upto + 1)) {
-      const [, who, what] = text(row);
-      const [first, receivers] = actors(who);
-      if (who === "fault") {
-        if (isNamed(what)) fault = what.startsWith("ended: ") ? "" : what;
-      } else if (receivers && first.includes(name)) said = `to ${receivers.join(", ")}: ${what}`;
-      else if (receivers && receivers.includes(name)) said = `from ${first[0]}: ${what}`;
-      else if (first.includes(name)) did = what;
-    }
-    return [...says, fault, did, said];
+    // The indices of the rows that concern this node. See `NodeRows` in events.rs.
+    const { faults, events, messages } = JSON.parse(row.dataset.rows);
+    const fault = faults.findLast(([start, end]) => start <= upto && (end === null || upto < end));
+    const event = events.findLast(index => index <= upto);
+    const message = messages.findLast(([index]) => index <= upto);
+    return [...says, description(fault?.[0]), description(event), message && `${message[1]}: ${description(message[0])}`];
   };
 
   const lines = [...document.querySelectorAll("#witness ~ figure svg, #messages ~ figure svg")].map(figure => {

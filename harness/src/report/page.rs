@@ -5,7 +5,7 @@ use maud::{Markup, html};
 use super::document::{Block, Chapter, Piece, Scope, Section, Tile, pieces};
 use super::story::Story;
 use super::table::Table;
-use super::{headline, outline, summary};
+use super::{headline, outline, summary, witness};
 use crate::report::layout::Page;
 
 /// What makes the page better with JavaScript: operations are shown where they are named, the moments can be stepped through, and
@@ -22,7 +22,8 @@ pub(super) fn html(story: &Story<'_>) -> String {
 fn head(story: &Story<'_>) -> Markup {
     let (class, verdict) = headline::badge(story);
     // The summary links to the operations of the first counterexample.
-    let witness = story.witness().map(|_| "e1");
+    let scope = witness::first_scope(story);
+    let prefix = |index| scope.operations.contains(&index).then(|| scope.prefix.clone());
     html! {
         p.run { span class=(format!("badge {class}")) { (verdict) } " " (story.run()) }
         h1 { (headline::heading(story)) }
@@ -31,7 +32,7 @@ fn head(story: &Story<'_>) -> Markup {
                 dt { (label) }
                 dd {
                     @if label != summary::CODE {
-                        (with_code(&line, |index| witness.filter(|_| story.operation(index).is_some()).map(str::to_owned)))
+                        (with_code(&line, prefix))
                     } @else if let Some(url) = summary::code_url(story) {
                         a href=(url) { code { (line) } }
                     } @else {

@@ -3,11 +3,12 @@
 //! netsplit cannot look inside a real program. The line therefore lists only recorded facts, in chronological order: which node
 //! acknowledged the write, which faults hit the nodes, and which node served the read.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use netsplit_checker::{Evidence, Operation};
 use netsplit_nemesis::{CLIENTS, Step};
-use netsplit_systems::net::message_log::MessageEvent;
+use netsplit_systems::net::message_log::{Message, MessageEvent};
 
 use super::story::{Fault, Story};
 use super::{flights, program_log, words};
@@ -25,15 +26,14 @@ const MAX_OPERATIONS: usize = 4;
 /// The maximum length of quoted output.
 const MAX_QUOTE_CHARS: usize = 160;
 
-/// Lowercase phrases with which common servers log a change of leader.
-const LEADER_CHANGES: &[&str] = &[
-    "+switch-master",
-    "failover election won",
-    "became leader",
-    "entering leader state",
-    "transition to primary complete",
-    "selected new timeline",
-];
+/// Lowercase phrases with which a node of a built-in server logs that it has become the leader itself.
+const OWN_LEADERSHIP: &[&str] = &["became leader", "entering leader state", "transition to primary complete"];
+
+/// Other lowercase phrases with which common servers log a change of leader.
+const LEADER_CHANGES: &[&str] = &["+switch-master", "failover election won", "selected new timeline"];
+
+/// Lowercase phrases with which programs log that a request timed out or is retried.
+const RETRIES: &[&str] = &["timed out", "retry"];
 
 /// The key in a fault's `hits` for the data that a power loss discarded.
 const UNSYNCED_BYTES: &str = "unsynced bytes lost";
@@ -91,13 +91,16 @@ fn violation(story: &Story<'_>, evidence: &Evidence) -> Option<Vec<Fact>> {
         facts.push((next.from, format!("{} followed.", words::count(faults.len() - MAX_FAULTS, "more fault"))));
     }
     let since = faults.iter().map(|fault| fault.from).fold(from, Duration::min);
-    facts.extend(leader_change(story, since, to));
-    if let (Some(_), &[writer, reader]) = (pair, nodes.as_slice())
-        && writer != reader
-        && !has_delivery(story, writer, reader, from, to)
-    {
-        let silence = "between the start of the write and the end of the read";
-        facts.push((to, format!("{reader} received no data directly from {writer} {silence}.")));
+    let change = leader_change(story, since, to);
+    let leader = last_leader(story, since).filter(|_| change.is_none());
+    facts.extend(change);
+    facts.extend(
+        leader.map(|(at, node)| (at, format!("{node} logged at {} that it had become the leader.", words::at(at)))),
+    );
+    if let (Some([write, _]), &[writer, reader]) = (pair, nodes.as_slice()) {
+        facts.extend(retry(story, writer, write));
+        let source = leader.map(|(_, node)| node).filter(|node| *node != reader).unwrap_or(writer);
+        facts.extend(data_flow(story, source, reader, from, to).map(|sentence| (to, sentence)));
     }
     (!facts.is_empty()).then_some(facts)
 }
@@ -170,30 +173,93 @@ fn most_isolated<'n>(
     (!peers.is_empty()).then(|| (node, words::listed(&peers)))
 }
 
-/// Quotes the first log line between `from` and `to` that reports a new leader.
-fn leader_change(story: &Story<'_>, from: Duration, to: Duration) -> Option<Fact> {
-    log::lines(&story.recording.log).filter(|line| (from..=to).contains(&line.at)).find_map(|line| {
-        let lowercase = line.text.to_ascii_lowercase();
-        LEADER_CHANGES.iter().any(|phrase| lowercase.contains(phrase)).then(|| {
-            let text = quote(&program_log::shown(story.case, line.text));
-            (line.at, format!("{} logged a change of leader at {}: `{text}`.", line.host, words::at(line.at)))
-        })
-    })
+/// Returns whether a program's log line contains one of the lowercase `phrases`.
+fn has_phrase(line: &log::Line<'_>, phrases: &[&str]) -> bool {
+    let lowercase = line.text.to_ascii_lowercase();
+    phrases.iter().any(|phrase| lowercase.contains(phrase))
 }
 
-/// Returns whether data from `sender` may have reached `receiver` between `from` and `to`.
-fn has_delivery(story: &Story<'_>, sender: &str, receiver: &str, from: Duration, to: Duration) -> bool {
-    let messages = &story.recording.record.messages;
+/// Quotes the first log line between `from` and `to` that reports a new leader.
+fn leader_change(story: &Story<'_>, from: Duration, to: Duration) -> Option<Fact> {
+    let mut lines = log::lines(&story.recording.log).filter(|line| (from..=to).contains(&line.at));
+    let line = lines.find(|line| has_phrase(line, OWN_LEADERSHIP) || has_phrase(line, LEADER_CHANGES))?;
+    let text = quote(&program_log::shown(story.case, line.text));
+    Some((line.at, format!("{} logged a change of leader at {}: `{text}`.", line.host, words::at(line.at))))
+}
+
+/// Returns the last node that logged its own election before `before`, with the time of that line.
+///
+/// Only the logs of built-in servers count, because another program may use the same words about a peer.
+fn last_leader<'r>(story: &Story<'r>, before: Duration) -> Option<(Duration, &'r str)> {
+    story.case.cluster.as_ref()?.ready_made()?;
+    let elections =
+        log::lines(&story.recording.log).filter(|line| line.at < before && has_phrase(line, OWN_LEADERSHIP));
+    elections.last().map(|line| (line.at, line.host))
+}
+
+/// Quotes the first timeout or retry that `node` logged while `write` was in progress.
+fn retry(story: &Story<'_>, node: &str, write: &Operation<'_>) -> Option<Fact> {
+    let during = write.invocation.time..=story.ends(write);
+    let mut lines = log::lines(&story.recording.log).filter(|line| line.host == node && during.contains(&line.at));
+    let line = lines.find(|line| has_phrase(line, RETRIES))?;
+    let (text, at) = (quote(&program_log::shown(story.case, line.text)), words::at(line.at));
+    Some((line.at, format!("{node} logged `{text}` at {at}, while #{} was in progress.", write.index())))
+}
+
+/// Describes why data from `source` may not have reached `reader` between `from` and `to`, or which way it took.
+fn data_flow(story: &Story<'_>, source: &str, reader: &str, from: Duration, to: Duration) -> Option<String> {
     // A run in real time does not record the traffic between nodes.
-    story.case.cannot_repeat()
-        || messages.iter().any(|message| {
-            message.what == MessageEvent::Deliver
-                && message.size_bytes > 0
-                && (from..=to).contains(&Duration::from_nanos(message.time_ns))
-                && [message.from, message.to].map(|host| flights::host(story, host)) == [sender, receiver]
-        })
+    if source == reader || story.case.cannot_repeat() {
+        return None;
+    }
+    let messages = &story.recording.record.messages;
+    let ends = |message: &Message| [message.from, message.to].map(|host| flights::host(story, host));
+    let contacts = |node: &str| -> BTreeSet<&str> {
+        let links = messages.iter().map(ends).filter(|link| link.contains(&node));
+        links.flatten().filter(|host| *host != node && *host != CLIENTS).collect()
+    };
+    let (of_source, of_reader) = (contacts(source), contacts(reader));
+    if !of_source.contains(reader) {
+        let shared: Vec<&str> = of_source.intersection(&of_reader).copied().collect();
+        if !shared.is_empty() {
+            let shared = words::listed(&shared);
+            return Some(format!(
+                "{source} and {reader} never contacted each other, but both had connections with {shared}."
+            ));
+        }
+    }
+    let is_delivery = |message: &Message| {
+        message.what == MessageEvent::Deliver
+            && message.size_bytes > 0
+            && (from..=to).contains(&Duration::from_nanos(message.time_ns))
+            && ends(message) == [source, reader]
+    };
+    (!messages.iter().any(is_delivery)).then(|| {
+        format!(
+            "{reader} received no data directly from {source} between the start of the write and the end of the read."
+        )
+    })
 }
 
 fn quote(output: &str) -> String {
     words::clipped_to(&output.replace('`', "'"), MAX_QUOTE_CHARS)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::report::Report;
+    use crate::shrink::tests::found;
+
+    #[test]
+    fn nodes_that_share_only_a_database_are_not_called_silent() {
+        let (trial, _) = found("redis-stale-cache", "register", "none");
+        let (case, recording, results) = (&trial.case, &trial.recording, &trial.results);
+        let story = Story::of(&Report { case, recording, results, replay: "", frequency: None });
+        assert_eq!(
+            data_flow(&story, "n1", "n2", Duration::ZERO, story.end).as_deref(),
+            Some("n1 and n2 never contacted each other, but both had connections with redis.")
+        );
+        assert_eq!(data_flow(&story, "redis", "n2", Duration::ZERO, story.end), None);
+    }
 }

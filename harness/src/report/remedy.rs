@@ -103,9 +103,7 @@ pub(super) fn fix(story: &Story<'_>, failure: &Failure) -> String {
     let Some(variant) = variant(story, failure) else { return remedy.to_owned() };
     let correct = correct_implementation(story, variant);
     if correct != variant {
-        return format!(
-            "{remedy} The variant {variant} has this fix, but it has another bug. The correct implementation is {correct}."
-        );
+        return format!("{remedy} See {variant} for this fix, and {correct} for a fully correct implementation.");
     }
     let subject = match DeliberateBug::of(story.case.system.name) {
         Some(_) => format!("The correct implementation, {variant},"),
@@ -114,7 +112,9 @@ pub(super) fn fix(story: &Story<'_>, failure: &Failure) -> String {
     let same = if story.case.schedule.is_empty() { "the same operations" } else { "the same operations and faults" };
     let result = match tried(story, failure) {
         None => String::new(),
-        Some(Tried { overall: Overall::Unknown, .. }) => format!(". With {same}, its run is inconclusive"),
+        Some(Tried { overall: Overall::Unknown, .. }) => {
+            format!(". With {same}, it shows no violation, but its run is inconclusive")
+        }
         Some(tried) if !tried.held() => format!(", but it does not pass with {same}"),
         Some(Tried { unacknowledged: Some((index, _)), .. }) => {
             format!(" and passes with {same}, although #{index} does not succeed there")

@@ -36,7 +36,9 @@ fn explanation(story: &Story<'_>) -> Vec<Line> {
         (Some(DeliberateBug { description, .. }), _) => {
             Some(format!("This variant has a deliberate bug: {description}."))
         }
-        (None, Some(Cause { steps, .. })) => Some(format!("The run matches a known failure mode. {}", steps.join(" "))),
+        (None, Some(Cause { steps, .. })) => {
+            Some(format!("This is a known failure mode, which typically occurs as follows. {}", steps.join(" ")))
+        }
         (None, None) => None,
     };
     let recorded = fate::sentences(story).or_else(|| program_cause::sentence(story));

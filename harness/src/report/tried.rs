@@ -8,6 +8,34 @@ use crate::judge::attempted;
 
 const MOST_ROWS: usize = 60;
 
+/// The stable keys of a fault's `hits`, each with its description in the singular and in the plural.
+const HITS: &[(&str, &str, &str)] = &[
+    ("bits flipped", "bit flipped", "bits flipped"),
+    ("bytes lost", "byte lost", "bytes lost"),
+    ("connections refused", "connection refused", "connections refused"),
+    ("messages blocked", "message blocked", "messages blocked"),
+    ("messages damaged", "message corrupted", "messages corrupted"),
+    ("messages delayed", "message delayed", "messages delayed"),
+    ("messages doubled", "message duplicated", "messages duplicated"),
+    ("messages kept waiting", "message kept waiting", "messages kept waiting"),
+    ("messages late", "message delayed", "messages delayed"),
+    ("messages lost", "message lost", "messages lost"),
+    ("messages overtaken", "message reordered", "messages reordered"),
+    ("messages queued", "message queued", "messages queued"),
+    ("messages repeated late", "message delivered again later", "messages delivered again later"),
+    ("operations during the cut", "operation during the partition", "operations during the partition"),
+    ("operations interrupted", "operation interrupted", "operations interrupted"),
+    ("operations under a wrong clock", "operation under clock skew", "operations under clock skew"),
+    ("processes killed", "process killed", "processes killed"),
+    ("slow syncs", "sync slowed down", "syncs slowed down"),
+    ("syncs failed", "sync failed", "syncs failed"),
+    ("syncs interrupted", "sync interrupted", "syncs interrupted"),
+    ("syncs that did nothing", "sync ignored", "syncs ignored"),
+    ("threads held up", "thread delayed", "threads delayed"),
+    ("unsynced bytes lost", "unsynced byte lost", "unsynced bytes lost"),
+    ("writes refused", "write refused", "writes refused"),
+];
+
 /// The part.
 pub(super) fn blocks(story: &Story<'_>) -> Vec<Block> {
     let mut blocks = vec![Block::Table(run(story))];
@@ -50,16 +78,12 @@ fn objects(story: &Story<'_>) -> usize {
     keys.len()
 }
 
-/// `1 message blocked`, `2 messages blocked`.
-fn hit(count: u64, what: &str) -> String {
-    let thing = |things: &str| match things.strip_suffix("sses") {
-        Some(process) => Some(format!("{process}ss")),
-        None => things.strip_suffix('s').map(str::to_owned),
-    };
-    let one = what.split_once(' ').and_then(|(things, how)| Some(format!("{} {how}", thing(things)?)));
-    match (count, one) {
-        (1, Some(one)) => format!("1 {one}"),
-        _ => format!("{count} {what}"),
+/// Returns `1 message blocked` or `2 messages blocked`. `key` is a key of `hits` in `results.json`.
+fn hit(count: u64, key: &str) -> String {
+    match HITS.iter().find(|(known, ..)| *known == key) {
+        Some((_, singular, _)) if count == 1 => format!("1 {singular}"),
+        Some((.., plural)) => format!("{count} {plural}"),
+        None => format!("{count} {key}"),
     }
 }
 

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use netsplit_systems::system::Level;
+
 use super::document::Block;
 use super::story::{Fault, Story};
 use super::table::Table;
@@ -107,12 +109,13 @@ fn happens(story: &Story<'_>, one: &Experiment) -> String {
         (_, Overall::Invalid | Overall::Liveness) if Signature::all(story.case, story.results).len() > 1 => {
             "one of the violations disappears".to_owned()
         }
-        (_, Overall::Unknown) => "a checker cannot decide".to_owned(),
+        (_, Overall::Unknown) => "this violation is not found".to_owned(),
         // Who does not answer shows no loss, and rules none out.
         (_, Overall::Liveness) => "nodes fail to recover instead".to_owned(),
         (_, Overall::Invalid) => "a different violation occurs".to_owned(),
         ("lost", _) => "no write is lost".to_owned(),
-        ("stale-read", _) => "no read is stale".to_owned(),
+        // A weaker guarantee allows stale reads in a valid run.
+        ("stale-read", _) if story.case.promised().level == Level::Linearizable => "no read is stale".to_owned(),
         ("stuck", _) => "all nodes recover".to_owned(),
         (_, Overall::Valid | Overall::Vacuous) => "no violation occurs".to_owned(),
     }

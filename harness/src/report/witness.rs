@@ -2,12 +2,13 @@
 
 use std::collections::BTreeSet;
 
+use netsplit_checker::finding::Finding;
 use netsplit_checker::{Evidence, Operation};
 
-use super::document::{Block, Piece, Scope, Section, pieces};
+use super::document::{Block, Scope, Section};
 use super::story::Story;
 use super::table::{Row, Table};
-use super::{argument, events, headline, orders, space_time, timeline, words};
+use super::{anomaly, argument, events, headline, orders, space_time, timeline, words};
 
 /// Contradictions that a report tells, the first in full.
 const MOST_EVIDENCE: usize = 5;
@@ -62,6 +63,12 @@ pub(super) fn sections(story: &Story<'_>) -> Vec<Section> {
     }
     sections.extend(others(story));
     sections
+}
+
+/// Returns the operations that have a row in the table of the first counterexample.
+pub(super) fn first_scope(story: &Story<'_>) -> Scope {
+    let first = story.witness().map(|(checker, evidence)| Contradiction::new(story, 1, checker, evidence, FIRST));
+    first.map(|first| first.scope).unwrap_or_default()
 }
 
 /// What the first contradiction and its argument are called: nodes may contradict one another where no client asked anything.
@@ -151,14 +158,11 @@ impl<'s, 'a> Contradiction<'s, 'a> {
     }
 }
 
-/// The operations that evidence is about: those it lists, its culprit, and those that its steps name.
-fn operations<'s, 'a>(story: &'s Story<'a>, evidence: &Evidence) -> Vec<&'s Operation<'a>> {
-    let sentences = evidence.steps.iter().chain(std::iter::once(&evidence.summary));
-    let named = sentences.flat_map(|text| pieces(text)).filter_map(|piece| match piece {
-        Piece::Operation(index) => Some(index),
-        Piece::Text(_) => None,
-    });
-    let indices: BTreeSet<u64> = evidence.operations.iter().copied().chain(evidence.culprit).chain(named).collect();
+/// Returns the operations that the evidence lists, its culprit, and the supporting operations of its finding.
+pub(super) fn operations<'s, 'a>(story: &'s Story<'a>, evidence: &Evidence) -> Vec<&'s Operation<'a>> {
+    let supporting = anomaly::finding(story, evidence).map(Finding::supporting_operations).unwrap_or_default();
+    let indices: BTreeSet<u64> =
+        evidence.operations.iter().copied().chain(evidence.culprit).chain(supporting).collect();
     indices.into_iter().filter_map(|index| story.operation(index)).collect()
 }
 

@@ -80,8 +80,9 @@ fn every_buggy_variant_has_a_location_and_a_fix_that_leads_to_a_correct_implemen
         sample.case.plan.workload = "unknown".into();
         assert_eq!(line(&sample.report(), "Code"), format!("{}:{}", bug.path, bug.line));
         let fix = line(&sample.report(), "Fix");
-        let (_, rest) = fix.split_once("he correct implementation").unwrap_or_else(|| panic!("{name}: {fix}"));
-        let correct = rest.trim_start_matches(" is").split([' ', ',', '.']).find(|word| !word.is_empty()).unwrap();
+        let named = fix.split_once("The correct implementation").or_else(|| fix.split_once(" for this fix, and"));
+        let (_, rest) = named.unwrap_or_else(|| panic!("{name}: {fix}"));
+        let correct = rest.split([' ', ',', '.']).find(|word| !word.is_empty()).unwrap();
         assert!(registry.system(correct).is_ok() && DeliberateBug::of(correct).is_none(), "{name}: {fix}");
     }
 }

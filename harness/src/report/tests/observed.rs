@@ -11,7 +11,7 @@ use crate::plan::case::Case;
 use crate::registry::Registry;
 use crate::report::document::{Piece, pieces};
 use crate::report::story::Story;
-use crate::report::{Report, headline};
+use crate::report::{Report, headline, witness};
 
 /// Counterexamples up to this size must be described completely.
 const MAX_SMALL: usize = 6;
@@ -29,6 +29,10 @@ fn checked(case: Case) -> Option<(String, String)> {
         for index in &evidence.operations {
             assert!(mentioned.iter().any(|it| it.index() == *index), "#{index} is missing: {observed}");
         }
+    }
+    let listed = witness::operations(&story, evidence);
+    for index in mentioned.iter().map(Operation::index) {
+        assert!(listed.iter().any(|it| it.index() == index), "#{index} is not in the counterexample: {observed}");
     }
     if !mentioned.is_empty() {
         check_values(&mentioned, &observed);

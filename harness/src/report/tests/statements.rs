@@ -18,7 +18,9 @@ use crate::report::fate::{self, Fact, FactKind};
 use crate::report::story::Story;
 use crate::report::{Report, words};
 
-const RUNS: [(&str, &str, &str); 5] = [
+const RUNS: [(&str, &str, &str); 7] = [
+    ("quorum-no-fsync", "retarget", "power-loss"),
+    ("tables-early-start", "register", "crash"),
     ("redis-failover", "set", "partition"),
     ("redis-everysec", "set", "power-loss"),
     ("crdt-no-fsync", "set", "power-loss"),
@@ -59,17 +61,29 @@ fn check_fact(story: &Story<'_>, value: &str, Fact { at, kind }: &Fact<'_>) -> &
             assert!(reports(node).contains(&&Says::Role(role)));
             "elected"
         }
-        FactKind::Dropped { node, has_stopped } => {
-            assert!(holders(story, value, at.saturating_sub(Duration::from_nanos(1))).contains(node));
+        FactKind::Dropped { nodes, has_stopped } => {
+            assert_eq!(*nodes, holders(story, value, at.saturating_sub(Duration::from_nanos(1))));
             assert_eq!(holders(story, value, at), Vec::<&str>::new());
-            assert_eq!(reports(node).contains(&&Says::Nothing), *has_stopped);
-            let is_its_stop = |event: &Event| {
-                matches!(&*event.f, "crash" | "power-loss")
-                    && event.time == at
-                    && event.value.to_string().contains(node)
-            };
-            assert!(!has_stopped || story.recording.history.events.iter().any(is_its_stop));
+            for node in nodes {
+                assert_eq!(reports(node).contains(&&Says::Nothing), *has_stopped);
+                let is_its_stop = |event: &Event| {
+                    matches!(&*event.f, "crash" | "power-loss")
+                        && event.time == at
+                        && event.value.to_string().contains(node)
+                };
+                assert!(!has_stopped || story.recording.history.events.iter().any(is_its_stop));
+            }
             if *has_stopped { "stopped" } else { "discarded" }
+        }
+        FactKind::Starting { read, node } => {
+            let read = story.operation(*read).unwrap();
+            assert_eq!((read.invocation.time, read.invocation.node.as_deref()), (at, Some(*node)));
+            // The log is independent of the reported states: the node has not loaded its tables since it last stopped.
+            let since = story.stops(node).into_iter().rfind(|stop| *stop <= at).unwrap_or_default();
+            let mut lines =
+                log::lines(&story.recording.log).filter(|it| it.host == *node && since < it.at && it.at < at);
+            assert!(!lines.any(|line| line.text.contains("loads the tables")));
+            "starting"
         }
         FactKind::Behind { read, write, node, holders: named } => {
             let (read, write) = (story.operation(*read).unwrap(), story.operation(*write).unwrap());
@@ -146,7 +160,8 @@ fn statements_about_time_and_node_state_match_the_recording() {
         check_faults(&story, &mut checked);
         check_event_rows(&story, &markdown, &mut checked);
     }
-    let all = ["acknowledged", "behind", "discarded", "down", "elected", "logged", "partitioned", "stopped"];
+    let all =
+        ["acknowledged", "behind", "discarded", "down", "elected", "logged", "partitioned", "starting", "stopped"];
     assert_eq!(checked, BTreeSet::from(all));
     assert!(failing >= 20, "only {failing} runs failed");
 }

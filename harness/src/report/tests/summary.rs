@@ -3,6 +3,11 @@
 use netsplit_systems::node::monitor::states::{NodeState, Says};
 
 use super::*;
+use crate::cluster::ready_made::READY_MADE;
+use crate::pipeline::Trial;
+use crate::plan::Config;
+use crate::report::program_cause;
+use crate::report::story::Story;
 
 fn line(sample: &Sample, label: &str) -> Option<String> {
     sample.report().summary().into_iter().find(|(known, _)| *known == label).map(|(_, line)| line)
@@ -51,4 +56,47 @@ fn log_lines_share_a_row_only_if_they_have_the_same_time() {
         text.contains("| 0.110 s | n1, n2 | follows n4 |") && text.contains("| 0.140 s | n3 | follows n4 |"),
         "{text}"
     );
+}
+
+#[test]
+fn a_causality_violation_has_a_plain_title_and_lists_its_operations() {
+    let mut sample = stale_read_after_two_writes(130);
+    let Verdict::Invalid(evidence) = &mut sample.results.verdicts[0].verdict else { panic!("the sample is invalid") };
+    evidence[0].anomaly = "WriteCORead".into();
+    assert!(sample.report().heading().starts_with("Causality violation: "));
+    let observed = line(&sample, "Observed").unwrap();
+    assert!(observed.ends_with("#4 at n1 (process 3) was read \"a\" → \"old\"."), "{observed}");
+}
+
+#[test]
+fn nodes_that_stop_at_the_same_time_are_named_together() {
+    let config = Config {
+        system: "quorum-no-fsync".into(),
+        workload: "set".into(),
+        nemesis: "none".into(),
+        time_limit: Duration::from_secs(1),
+        ..Config::default()
+    };
+    let mut case = Case::draw(0, &config, &Registry::builtin()).unwrap();
+    let fault =
+        Fault::PowerLoss { hosts: case.nodes.iter().map(|node| node.clone().into()).collect(), torn_permille: 0 };
+    let at_ms = case.length_ms - 200;
+    case.plan.schedule = vec![Step { id: 1, at_ms, lasts_ms: 100, mid_sync: false, fault }];
+    let Trial { case, recording, results } = &Trial::of(case).unwrap();
+    let lines = Report { case, recording, results, replay: "", frequency: None }.summary();
+    let (_, cause) = lines.iter().find(|(label, _)| *label == "Cause").unwrap();
+    assert!(cause.contains("n1, n2, n3, n4 and n5 went down. No other running node had the write."), "{cause}");
+}
+
+#[test]
+fn the_cause_for_a_built_in_server_names_the_last_leader_and_a_timeout() {
+    let mut sample = stale_read_after_two_writes(130);
+    let etcd = READY_MADE.iter().find(|server| server.name == "etcd").unwrap();
+    sample.case.plan.cluster = Some(etcd.cluster());
+    let lines =
+        [("0.010", "n1", "a1 became leader"), ("0.050", "n2", "b2 became leader"), ("0.135", "n1", "timed out")];
+    sample.recording.log = lines.map(|(time, node, text)| format!("    {time}s {node}  INFO {text}\n")).concat();
+    let cause = program_cause::sentence(&Story::of(&sample.report())).unwrap();
+    assert!(cause.starts_with("n2 logged at 0.050 s that it had become the leader. "), "{cause}");
+    assert!(cause.contains("n1 logged `timed out` at 0.135 s, while #2 was in progress."), "{cause}");
 }
