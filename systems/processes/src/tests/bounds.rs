@@ -3,15 +3,12 @@
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use super::{can_trace, installed};
+use super::installed;
 use crate::{Bounds, Engine, Error, Machine, Network, Program};
 
 /// How a run of this script ends that has narrow bounds.
-fn end_of(script: &str, silence: Duration) -> Option<String> {
-    let python = installed("python3")?;
-    if !can_trace() {
-        return None;
-    }
+fn end_of(script: &str, silence: Duration) -> String {
+    let python = installed("python3");
     let folder = tempfile::tempdir().unwrap();
     let bounds = Bounds { threads: 20, memory_bytes: 200 << 20, written_bytes: 10 << 20, silence };
     let mut engine = Engine::new(1, folder.path(), bounds).unwrap();
@@ -27,7 +24,7 @@ fn end_of(script: &str, silence: Duration) -> Option<String> {
     let pids: Vec<_> = engine.tasks.processes.values().map(|process| process.pid).collect();
     drop(engine);
     assert!(pids.iter().all(|pid| is_zombie(pid.as_raw())));
-    Some(error.to_string())
+    error.to_string()
 }
 
 /// Whoever inherits a killed process may not have buried it yet.
@@ -40,7 +37,7 @@ fn check(script: &str, wanted: &str) {
 }
 
 fn check_after(silence: Duration, script: &str, wanted: &str) {
-    let Some(error) = end_of(script, silence) else { return };
+    let error = end_of(script, silence);
     assert_eq!(error, format!("python3 on `n1` {wanted}"));
 }
 
@@ -67,7 +64,7 @@ fn a_program_that_reserves_disks_without_end_is_ended() {
 
 #[test]
 fn a_program_that_sends_without_end_is_ended() {
-    let Some(python) = installed("python3").filter(|_| can_trace()) else { return };
+    let python = installed("python3");
     let folder = tempfile::tempdir().unwrap();
     let bounds = Bounds { written_bytes: 10 << 20, ..Bounds::default() };
     let mut network = Network::new(Engine::new(1, folder.path(), bounds).unwrap(), 1);
@@ -91,12 +88,10 @@ fn a_program_that_never_calls_the_system_is_ended() {
 
 #[test]
 fn time_passes_for_a_program_that_never_waits() {
-    let Some(python) = installed("python3") else { return };
-    if can_trace() {
-        let script = "import os\nfor _ in range(100_000): os.getppid()";
-        let life = super::live(1, &Program::new(python).args(["-c", script]));
-        assert!((50..200).contains(&life.end.as_millis()), "{:?}", life.end);
-    }
+    let python = installed("python3");
+    let script = "import os\nfor _ in range(100_000): os.getppid()";
+    let life = super::live(1, &Program::new(python).args(["-c", script]));
+    assert!((50..200).contains(&life.end.as_millis()), "{:?}", life.end);
 }
 
 #[test]
@@ -107,17 +102,15 @@ fn a_call_that_cannot_be_repeated_ends_the_run_with_its_name() {
 
 #[test]
 fn a_program_that_is_missing_is_named() {
-    if can_trace() {
-        let (_folder, mut engine, node) = super::single(1);
-        let error = engine.start(node, &Program::new("/no/such/program")).unwrap_err();
-        assert!(matches!(&error, Error::NotStarted { program, .. } if program == "/no/such/program"), "{error}");
-    }
+    let (_folder, mut engine, node) = super::single(1);
+    let error = engine.start(node, &Program::new("/no/such/program")).unwrap_err();
+    assert!(matches!(&error, Error::NotStarted { program, .. } if program == "/no/such/program"), "{error}");
 }
 
 #[test]
 fn no_program_survives_an_engine_that_is_killed() {
     const FOLDER: &str = "NETSPLIT_KILLED_ENGINE";
-    let Some(python) = installed("python3") else { return };
+    let python = installed("python3");
     if let Some(folder) = std::env::var_os(FOLDER) {
         // the engine that is killed, in a process of its own
         let mut engine = Engine::new(1, Path::new(&folder), Bounds::default()).unwrap();
@@ -131,9 +124,6 @@ fn no_program_survives_an_engine_that_is_killed() {
         loop {
             std::thread::park();
         }
-    }
-    if !can_trace() {
-        return;
     }
     let folder = tempfile::tempdir().unwrap();
     let mut victim = std::process::Command::new(std::env::current_exe().unwrap());
@@ -180,5 +170,5 @@ print('sent')",
     outside.kill().unwrap();
     outside.wait().unwrap();
     assert_eq!(ended, None, "a process outside was ended");
-    assert!(life.is_none_or(|life| life.printed.ends_with("sent\n")));
+    assert!(life.printed.ends_with("sent\n"));
 }

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use super::linux::ready_to_run;
-use super::{can_trace, installed, live, single};
+use super::{installed, live, single};
 use crate::engine::stop;
 use crate::{Bounds, Event, Program};
 
@@ -24,7 +24,7 @@ print(seen, [os.wait() for _ in range(3)], time.monotonic())";
 
 #[test]
 fn a_thread_that_is_stopped_while_it_calls_the_system_makes_the_same_calls() {
-    let Some(python) = installed("python3").filter(|_| can_trace()) else { return };
+    let python = installed("python3");
     let run = |is_busy: bool| {
         let (folder, mut engine, node) = single(1);
         if is_busy {
@@ -43,7 +43,7 @@ fn a_thread_that_is_stopped_while_it_calls_the_system_makes_the_same_calls() {
 
 #[test]
 fn a_wait_goes_on_when_its_thread_was_stopped_to_be_looked_at() {
-    let Some(python) = installed("python3").filter(|_| can_trace()) else { return };
+    let python = installed("python3");
     let script = "
 import ctypes, select, time
 poll = select.epoll()
@@ -69,17 +69,17 @@ print(ctypes.CDLL(None).epoll_wait(poll.fileno(), ctypes.create_string_buffer(12
 fn a_loop_that_counts_its_rounds_makes_way_at_the_same_place_in_every_run() {
     let folder = tempfile::tempdir().unwrap();
     let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/tests/counted_spin.c");
-    let Some(program) = ready_to_run(&source, folder.path()).filter(|_| can_trace()) else { return };
+    let program = ready_to_run(&source, folder.path());
     for _ in 0..3 {
         assert_eq!(live(1, &Program::new(&program[0]).talks()).printed, "at 199 after some rounds\n");
     }
 }
 
 /// Runs one loop of `long_loops.c`. Returns its output, and whether the engine reported a nondeterministic preemption.
-fn run_loop(name: &str, silence: Duration) -> Option<(String, bool)> {
+fn run_loop(name: &str, silence: Duration) -> (String, bool) {
     let folder = tempfile::tempdir().unwrap();
     let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/tests/long_loops.c");
-    let program = ready_to_run(&source, folder.path()).filter(|_| can_trace())?;
+    let program = ready_to_run(&source, folder.path());
     let (_folder, mut engine, node) = single(1);
     engine.bounds.silence = silence;
     engine.start(node, &Program::new(&program[0]).args([name])).unwrap();
@@ -89,13 +89,13 @@ fn run_loop(name: &str, silence: Duration) -> Option<(String, bool)> {
         let next = engine.next_timer().unwrap_or(engine.now());
         engine.advance_to(next);
     }
-    Some((std::fs::read_to_string(engine.output(node)).unwrap(), reported))
+    (std::fs::read_to_string(engine.output(node)).unwrap(), reported)
 }
 
 #[test]
 fn a_loop_that_only_another_thread_can_end_makes_way() {
     for name in ["register counter", "memory counter", "branching counter"] {
-        let Some(outcome) = run_loop(name, Bounds::default().silence) else { return };
+        let outcome = run_loop(name, Bounds::default().silence);
         assert_eq!(outcome, ("stop: 1\n".to_owned(), false), "{name}");
     }
 }
@@ -103,13 +103,13 @@ fn a_loop_that_only_another_thread_can_end_makes_way() {
 #[test]
 fn a_computation_is_not_preempted() {
     for name in ["floating point", "slow bits", "bounded spin"] {
-        let Some(outcome) = run_loop(name, Bounds::default().silence) else { return };
+        let outcome = run_loop(name, Bounds::default().silence);
         assert_eq!(outcome, ("stop: 0\n".to_owned(), false), "{name}");
     }
 }
 
 #[test]
 fn preemption_as_the_last_resort_is_reported() {
-    let Some(outcome) = run_loop("tested counter", Duration::from_millis(200)) else { return };
+    let outcome = run_loop("tested counter", Duration::from_millis(200));
     assert_eq!(outcome, ("stop: 1\n".to_owned(), true));
 }

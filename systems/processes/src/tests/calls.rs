@@ -1,13 +1,13 @@
 //! Calls and instructions that Python has no name for, by way of the C library.
 
-use super::{can_trace, installed, python, single};
+use super::{installed, python, single};
 use crate::{Event, Machine, Program};
 
 /// What the script prints after `libc` is there; the same in two runs.
 fn prints(script: &str, wanted: &str) {
     let script =
         format!("import ctypes, mmap, os, select, signal, struct, threading, time\nlibc = ctypes.CDLL(None)\n{script}");
-    let Some(life) = python(&script) else { return };
+    let life = python(&script);
     assert!(wanted.is_empty() || life.printed.trim() == wanted, "{}", life.printed);
 }
 
@@ -104,7 +104,7 @@ except OSError as error: print(error.strerror, os.isatty(0))";
 
 #[test]
 fn files_look_the_same_in_another_folder_on_another_disk() {
-    let Some(python) = super::installed("python3").filter(|_| super::can_trace()) else { return };
+    let python = super::installed("python3");
     let script = "
 import os, tempfile
 os.makedirs('folder/inner')
@@ -144,7 +144,7 @@ fn programs_have_no_descriptors_of_their_callers() {
 
 #[test]
 fn shared_memory_of_one_key_is_anothers_on_another_machine_and_in_another_cluster() {
-    let Some(python) = installed("python3").filter(|_| can_trace()) else { return };
+    let python = installed("python3");
     // PostgreSQL takes the inode of its folder, which is the same in every run: IPC_CREAT, IPC_EXCL, for its user alone.
     let script = "import ctypes, time; print(ctypes.CDLL(None).shmget(7, 100, 0o3600), flush=True); time.sleep(9)";
     let program = Program::new(python).args(["-c", script]).talks();
@@ -176,7 +176,7 @@ library["_ZNSt13random_device7_M_initERKNSt7__cxx1112basic_stringIcSt11char_trai
 draw = library["_ZNSt13random_device9_M_getvalEv"]
 draw.restype, draw.argtypes = ctypes.c_uint, [ctypes.c_void_p]
 print(*(draw(device) for _ in range(4)))"#;
-    let Some(life) = python(script) else { return };
+    let life = python(script);
     let drawn: std::collections::BTreeSet<&str> = life.printed.split_whitespace().collect();
     assert_eq!(drawn.len(), 4, "{}", life.printed);
 }

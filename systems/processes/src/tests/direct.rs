@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use super::{can_trace, installed, single};
+use super::{installed, single};
 use crate::{Event, Program};
 
 /// What a program printed, when it ended, the run's digest, and how often it stopped for `read`.
@@ -33,7 +33,7 @@ fn seen(program: &Program, always_looks: bool) -> (String, Duration, u64, u64) {
 /// Runs a script both ways.
 #[track_caller]
 fn same_both_ways(script: &str) {
-    let Some(python) = installed("python3").filter(|_| can_trace()) else { return };
+    let python = installed("python3");
     let program = Program::new(python).args(["-c", script]).talks();
     let (direct, looked_at) = (seen(&program, false), seen(&program, true));
     assert_eq!((&direct.0, direct.1, direct.2), (&looked_at.0, looked_at.1, looked_at.2));

@@ -3,7 +3,7 @@
 use std::net::Ipv4Addr;
 use std::time::Duration;
 
-use super::{can_trace, installed};
+use super::installed;
 use crate::{Bounds, Engine, Network, NodeId, Program};
 
 const HOSTS: [Ipv4Addr; 2] = [Ipv4Addr::new(10, 0, 0, 1), Ipv4Addr::new(10, 0, 0, 2)];
@@ -21,11 +21,8 @@ fn kill(engine: &mut Engine, node: NodeId) {
 
 /// What the second of two machines, `a` and `b`, prints while the link is cut from the first second to the second one, and what befalls
 /// `a` then; the same in two runs. Each second of a script is one of the cluster's.
-fn seen_by_b(scripts: [&str; 2], cut: [u64; 2], fault: Option<(u64, Fault)>) -> Option<String> {
-    let python = installed("python3")?;
-    if !can_trace() {
-        return None;
-    }
+fn seen_by_b(scripts: [&str; 2], cut: [u64; 2], fault: Option<(u64, Fault)>) -> String {
+    let python = installed("python3");
     let run = || {
         let folder = tempfile::tempdir().unwrap();
         let mut network = Network::new(Engine::new(1, folder.path(), Bounds::default()).unwrap(), 1);
@@ -46,7 +43,7 @@ fn seen_by_b(scripts: [&str; 2], cut: [u64; 2], fault: Option<(u64, Fault)>) -> 
     };
     let first = run();
     assert_eq!(first, run());
-    Some(first.0)
+    first.0
 }
 
 const PRELUDE: &str = "
@@ -77,7 +74,7 @@ fn a_connect_waits_through_a_cut_and_gives_up_after_two_minutes() {
 at(10); tries('a long cut:', socket.create_connection, ('a', 80))
 at(290); tries('its end:', socket.create_connection, ('a', 80))
 at(400); tries('no cut:', socket.create_connection, ('a', 80))";
-    let Some(log) = seen_by_b([LISTENS, connects], [5, 300], None) else { return };
+    let log = seen_by_b([LISTENS, connects], [5, 300], None);
     assert_eq!(log, "a long cut: ETIMEDOUT after 127 s\nits end: connected after 15 s\nno cut: connected after 0 s\n");
 }
 
@@ -87,9 +84,9 @@ fn what_is_sent_in_a_cut_arrives_after_it_unless_that_is_too_late() {
 peer = socket.create_connection(('a', 80))
 at(10); peer.sendall(b'hello'); tries('a short cut:', peer.recv, 10)
 at(500); tries('still there:', peer.send, b'again'); tries('', peer.recv, 10)";
-    let Some(log) = seen_by_b([ECHOES, &format!("at(1)\n{sends}")], [5, 20], None) else { return };
+    let log = seen_by_b([ECHOES, &format!("at(1)\n{sends}")], [5, 20], None);
     assert_eq!(log, "a short cut: b'hello' after 13 s\nstill there: 5 after 0 s\n b'again' after 0 s\n");
-    let Some(log) = seen_by_b([ECHOES, &format!("at(1)\n{sends}")], [5, 1700], None) else { return };
+    let log = seen_by_b([ECHOES, &format!("at(1)\n{sends}")], [5, 1700], None);
     assert!(log.starts_with("a short cut: ETIMEDOUT after 925 s\n"), "{log}");
 }
 
@@ -100,7 +97,7 @@ at(1); peer = socket.create_connection(('a', 80), 60)
 at(5.9); peer.sendall(b'.')
 for step in range(99): at(6.095 + step / 10000); peer.sendall(b'.')
 at(10); print(len(peer.recv(1000)))";
-    let Some(log) = seen_by_b([ECHOES, sends], [5, 6], None) else { return };
+    let log = seen_by_b([ECHOES, sends], [5, 6], None);
     assert_eq!(log, "100\n");
 }
 
@@ -111,10 +108,10 @@ at(1)
 peer = socket.create_connection(('a', 80))
 tries('the connection:', peer.recv, 10)
 tries('a new one:', socket.create_connection, ('a', 80), 4)";
-    let Some(log) = seen_by_b([ECHOES, hears], [0, 0], Some((10, kill))) else { return };
+    let log = seen_by_b([ECHOES, hears], [0, 0], Some((10, kill)));
     assert_eq!(log, "the connection: b'' after 9 s\na new one: ECONNREFUSED after 0 s\n");
     let waits = format!("socket.setdefaulttimeout(100)\n{hears}");
-    let Some(log) = seen_by_b([ECHOES, &waits], [0, 0], Some((10, lose_power))) else { return };
+    let log = seen_by_b([ECHOES, &waits], [0, 0], Some((10, lose_power)));
     assert_eq!(log, "the connection: TimeoutError after 100 s\na new one: TimeoutError after 4 s\n");
 }
 
@@ -131,7 +128,7 @@ for option, value in (socket.TCP_KEEPIDLE, 20), (socket.TCP_KEEPINTVL, 5), (sock
 at(11)
 tries('sends:', peers[0].send, b'x'); tries('hears:', peers[0].recv, 1); tries('told once:', peers[0].recv, 1)
 tries('idle:', peers[1].recv, 1)";
-    let Some(log) = seen_by_b([LISTENS, sets], [0, 0], Some((10, lose_power))) else { return };
+    let log = seen_by_b([LISTENS, sets], [0, 0], Some((10, lose_power)));
     let wanted = "sends: 1 after 0 s\nhears: ETIMEDOUT after 7 s\ntold once: b'' after 0 s\nidle: ETIMEDOUT after ";
     assert!(log.starts_with(wanted), "{log}");
     let seconds: u32 = log[wanted.len()..].split(' ').next().unwrap().parse().unwrap();
@@ -154,7 +151,7 @@ for text in b'one', b'two': end.sendto(text, ('a', 53))
 tries('both:', lambda: sorted(end.recvfrom(100) for _ in range(2)))
 at(10); end.sendto(b'lost', ('a', 53)); tries('in a cut:', end.recv, 100)
 at(30); end.connect(('a', 54)); end.send(b'nobody'); tries('nobody there:', end.recv, 100)";
-    let Some(log) = seen_by_b([answers, asks], [5, 20], None) else { return };
+    let log = seen_by_b([answers, asks], [5, 20], None);
     let wanted = "both: [(b'ONE', ('10.0.0.1', 53)), (b'TWO', ('10.0.0.1', 53))] after 0 s
 in a cut: TimeoutError after 3 s
 nobody there: ECONNREFUSED after 0 s

@@ -1,4 +1,4 @@
-//! Claims about real programs. Where tracing is forbidden, or a program is missing, they skip with a word.
+//! Tests that run real programs under the engine. They fail if a program is missing or tracing is forbidden.
 
 mod bounds;
 mod busy;
@@ -22,31 +22,14 @@ use std::time::Duration;
 
 use tempfile::TempDir;
 
-use crate::{Bounds, Engine, Error, Event, Machine, NodeId, Program};
+use crate::{Bounds, Engine, Event, Machine, NodeId, Program};
 
-/// Where a program is, if it is on this machine.
-fn installed(name: &str) -> Option<PathBuf> {
+/// Returns the path of a program. Panics with an installation hint if the program is missing.
+#[track_caller]
+fn installed(name: &str) -> PathBuf {
     let folders = ["/usr/bin", "/usr/local/bin", "/bin", "/usr/lib/postgresql/15/bin"];
     let found = folders.iter().map(|folder| PathBuf::from(folder).join(name)).find(|path| path.exists());
-    if found.is_none() {
-        println!("skipped: `{name}` is not installed");
-    }
-    found
-}
-
-/// Whether programs can be traced here.
-fn can_trace() -> bool {
-    let (_folder, mut engine, node) = single(1);
-    match engine.start(node, &Program::new("/bin/true")) {
-        Err(error @ Error::TracingForbidden(_)) => {
-            println!("skipped: {error}");
-            false
-        }
-        other => {
-            other.unwrap();
-            true
-        }
-    }
+    found.unwrap_or_else(|| panic!("this test needs `{name}` in one of {folders:?}; install it with `.ci/install`"))
 }
 
 /// An engine with one node.
@@ -90,14 +73,11 @@ fn live(seed: u64, program: &Program) -> Life {
 }
 
 /// What a Python script prints in two runs of one seed, which must be equal.
-fn python(script: &str) -> Option<Life> {
-    let python = installed("python3")?;
-    if !can_trace() {
-        return None;
-    }
+fn python(script: &str) -> Life {
+    let python = installed("python3");
     let program = Program::new(python).args(["-c", script]).talks();
     let life = live(1, &program);
     assert_eq!(life, live(1, &program));
     assert_eq!((life.status, &*life.log), (0, ""));
-    Some(life)
+    life
 }

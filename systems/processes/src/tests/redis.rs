@@ -3,7 +3,7 @@
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::time::Duration;
 
-use super::{can_trace, installed};
+use super::installed;
 use crate::{Bounds, Engine, Happening, Network, NodeId, Program};
 
 const SERVER: Ipv4Addr = Ipv4Addr::new(10, 0, 0, 1);
@@ -11,11 +11,8 @@ const CLIENT: Ipv4Addr = Ipv4Addr::new(10, 0, 1, 1);
 
 /// Adds numbers to a set on one server for five seconds, does `fault`, starts the server again, and says how many acknowledged writes
 /// are missing.
-fn missing_after(sync: &str, fault: impl Fn(&mut Engine, NodeId)) -> Option<usize> {
-    let redis = installed("redis-server")?;
-    if !can_trace() {
-        return None;
-    }
+fn missing_after(sync: &str, fault: impl Fn(&mut Engine, NodeId)) -> usize {
+    let redis = installed("redis-server");
     let run = || {
         let folder = tempfile::tempdir().unwrap();
         let mut network = Network::new(Engine::new(1, folder.path(), Bounds::default()).unwrap(), 1);
@@ -57,21 +54,21 @@ fn missing_after(sync: &str, fault: impl Fn(&mut Engine, NodeId)) -> Option<usiz
     };
     let first = run();
     assert_eq!(first, run());
-    Some(first.0)
+    first.0
 }
 
 #[test]
 fn a_crash_loses_nothing_that_was_appended() {
     let missing = missing_after("everysec", |engine, node| engine.kill(node).unwrap());
-    assert!(missing.is_none_or(|missing| missing == 0), "{missing:?}");
+    assert_eq!(missing, 0);
 }
 
 #[test]
 fn a_loss_of_power_takes_what_redis_syncs_only_every_second() {
     let missing = missing_after("everysec", |engine, node| assert!(engine.lose_power(node, 0).is_ok()));
-    assert!(missing.is_none_or(|missing| missing > 0), "{missing:?}");
+    assert!(missing > 0);
     let missing = missing_after("always", |engine, node| assert!(engine.lose_power(node, 0).is_ok()));
-    assert!(missing.is_none_or(|missing| missing == 0), "{missing:?}");
+    assert_eq!(missing, 0);
 }
 
 #[expect(dead_code, unreachable_pub, reason = "the example is a program of its own")]
@@ -80,9 +77,7 @@ mod failover;
 
 #[test]
 fn a_failover_loses_acknowledged_writes_and_repeats() {
-    if installed("redis-server").is_none() || !can_trace() {
-        return;
-    }
+    installed("redis-server");
     let runs = [1, 1, 2].map(|seed| {
         let folder = tempfile::tempdir().unwrap();
         let outcome = failover::run(seed, folder.path(), Duration::from_secs(7)).unwrap();

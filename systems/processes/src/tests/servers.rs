@@ -3,7 +3,7 @@
 use std::fs;
 use std::time::Duration;
 
-use super::{can_trace, installed};
+use super::installed;
 use crate::{Bounds, Engine, Network, Program};
 
 /// What shell scripts log on nodes of these names, in so many seconds; the same in two runs.
@@ -27,10 +27,7 @@ fn logs(seconds: u64, scripts: &[(&str, String)]) -> Vec<String> {
 
 #[test]
 fn postgres_serves_its_benchmark() {
-    let Some(postgres) = installed("postgres").and_then(|path| path.canonicalize().ok()) else { return };
-    if !can_trace() {
-        return;
-    }
+    let postgres = installed("postgres").canonicalize().unwrap();
     let programs = postgres.parent().unwrap().display();
     let server = format!(
         "{programs}/initdb -D data -U user --no-locale > /dev/null
@@ -48,9 +45,8 @@ fn postgres_serves_its_benchmark() {
 
 #[test]
 fn three_etcd_elect_a_leader_and_keep_what_they_took() {
-    if installed("etcd").is_none() || installed("python3").is_none() || !can_trace() {
-        return;
-    }
+    installed("etcd");
+    installed("python3");
     let member = |host: u8| {
         let own = format!("http://10.0.0.{host}");
         let all = "e1=http://10.0.0.1:2380,e2=http://10.0.0.2:2380,e3=http://10.0.0.3:2380";

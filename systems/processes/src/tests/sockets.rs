@@ -2,15 +2,12 @@
 
 use std::time::Duration;
 
-use super::{can_trace, installed};
+use super::installed;
 use crate::{Bounds, Engine, Happening, Network, Program};
 
 /// What the scripts print, one on each of the nodes `a`, `b` …, and all that happened; the same in two runs.
-fn talk(scripts: &[&str]) -> Option<(Vec<String>, Vec<Happening>)> {
-    let python = installed("python3")?;
-    if !can_trace() {
-        return None;
-    }
+fn talk(scripts: &[&str]) -> (Vec<String>, Vec<Happening>) {
+    let python = installed("python3");
     let run = || {
         let folder = tempfile::tempdir().unwrap();
         let mut network = Network::new(Engine::new(1, folder.path(), Bounds::default()).unwrap(), 1);
@@ -30,7 +27,7 @@ fn talk(scripts: &[&str]) -> Option<(Vec<String>, Vec<Happening>)> {
     };
     let first = run();
     assert_eq!(first, run());
-    Some((first.0, first.1))
+    (first.0, first.1)
 }
 
 const SERVER: &str = "
@@ -56,7 +53,7 @@ for size in 10, 1_000_000:
     data = b''
     while part := peer.recv(100000): data += part
     print(len(data), data[:1], peer.getpeername(), peer.getsockname()[0])";
-    let Some((logs, _)) = talk(&[SERVER, client]) else { return };
+    let (logs, _) = talk(&[SERVER, client]);
     assert_eq!(logs[0], "10 10.0.0.2 ('10.0.0.1', 80)\n1000000 10.0.0.2 ('10.0.0.1', 80)\n");
     assert_eq!(logs[1], "10 b'x' ('10.0.0.1', 80) 10.0.0.2\n1000000 b'x' ('10.0.0.1', 80) 10.0.0.2\n");
 }
@@ -76,7 +73,7 @@ thread.join()
 for address in ('localhost', 81), ('10.0.0.9', 80), ('192.0.2.1', 443):
     try: socket.create_connection(address)
     except OSError as error: print(error)";
-    let Some((logs, seen)) = talk(&[script]) else { return };
+    let (logs, seen) = talk(&[script]);
     let wanted = "b'hello' 127.0.0.1\n[Errno 111] Connection refused\n[Errno 113] No route to host\n[Errno 113] No route to host\n";
     assert_eq!(logs[0], wanted);
     let outside = seen.iter().filter(|happening| matches!(happening, Happening::Unreachable(..)));
@@ -98,7 +95,7 @@ peer = socket.create_connection(('a', 80))
 peer.send(b'hello')
 try: print(peer.recv(10))
 except OSError as error: print(error)";
-    let Some((logs, _)) = talk(&[server, client]) else { return };
+    let (logs, _) = talk(&[server, client]);
     assert_eq!(logs[1], "[Errno 104] Connection reset by peer\n");
 }
 
@@ -122,7 +119,7 @@ try:
 except TimeoutError: print(4 << 20 < count < 5 << 20, count)
 peer.settimeout(None)
 peer.sendall(bytes((9 << 20) - count))";
-    let Some((logs, _)) = talk(&[server, client]) else { return };
+    let (logs, _) = talk(&[server, client]);
     assert_eq!(logs[0], "9437184\n");
     assert!(logs[1].starts_with("True"), "{logs:?}");
 }
@@ -150,7 +147,7 @@ print(get(0))
 time.sleep(30)
 try: get(0)
 except OSError as error: print(error)";
-    let Some((logs, _)) = talk(&[server, client]) else { return };
+    let (logs, _) = talk(&[server, client]);
     assert_eq!(logs[0], "");
     assert_eq!(
         logs[1],
@@ -168,7 +165,7 @@ peer.setsockopt(socket.SOL_SOCKET, socket.SO_RCVTIMEO, struct.pack('ll', 3, 0))
 start = time.monotonic()
 try: peer.recv(1)
 except OSError as error: print(error, round(time.monotonic() - start))";
-    let Some((logs, _)) = talk(&[script]) else { return };
+    let (logs, _) = talk(&[script]);
     assert_eq!(logs[0], "[Errno 11] Resource temporarily unavailable 3\n");
 }
 
@@ -200,7 +197,7 @@ datagrams.sendto(text * 2, address)
 print(address[0], *sender.recvfrom(10)[0:1])
 try: socket.create_connection(('2001:db8::1', 80))
 except OSError as error: print(error.strerror)";
-    let Some((logs, _)) = talk(&[script]) else { return };
+    let (logs, _) = talk(&[script]);
     let wanted = "0 ::ffff:127.0.0.1 ::ffff:127.0.0.1 127.0.0.1
 0 ::1 ::1 ::1
 0 ::ffff:10.0.0.1 ::ffff:10.0.0.1 10.0.0.1

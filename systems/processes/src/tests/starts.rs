@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 
-use super::{can_trace, live, python};
+use super::{live, python, single};
 use crate::{Engine, Program};
 
 #[test]
@@ -27,7 +27,8 @@ for _ in range(500):
     std::thread::scope(|scope| {
         scope.spawn(|| {
             while !done.load(Ordering::Relaxed) {
-                can_trace();
+                let (_folder, mut engine, node) = single(1);
+                engine.start(node, &Program::new("/bin/true")).unwrap();
             }
         });
         let ran = std::panic::catch_unwind(|| python(script));
@@ -40,9 +41,6 @@ for _ in range(500):
 #[test]
 fn nodes_start_whichever_descriptors_the_caller_has_open() {
     const ALONE: &str = "NETSPLIT_TEST_ALONE";
-    if !can_trace() {
-        return;
-    }
     if std::env::var_os(ALONE).is_none() {
         let mut command = Command::new(std::env::current_exe().unwrap());
         command.args(["--exact", "tests::starts::nodes_start_whichever_descriptors_the_caller_has_open"]);

@@ -2,15 +2,12 @@
 
 use std::time::Duration;
 
-use super::{can_trace, installed, single};
+use super::{installed, single};
 use crate::{Event, Program};
 
 #[test]
 fn a_node_answers_lines_with_lines() {
-    let Some(python) = installed("python3") else { return };
-    if !can_trace() {
-        return;
-    }
+    let python = installed("python3");
     let script = "
 import json, sys, time
 for line in sys.stdin:

@@ -1,11 +1,11 @@
 //! Threads, processes, signals and pipes: each of these made runs differ, or stand still, before it had its cure.
 
-use super::{can_trace, live, python};
+use super::{live, python};
 use crate::Program;
 
 /// What the script prints, which is the same in two runs.
 fn prints(script: &str, wanted: &str) {
-    let Some(life) = python(script) else { return };
+    let life = python(script);
     assert_eq!(life.printed.trim(), wanted);
 }
 
@@ -69,18 +69,16 @@ if child == 0:
 time.sleep(1)
 os.kill(child, signal.SIGTERM)
 print(child, os.waitpid(child, 0), os.getpid(), round(time.monotonic()) > 0)";
-    let Some(life) = python(script) else { return };
+    let life = python(script);
     assert!(life.printed.contains("returncode=3") && life.printed.matches("child\n").count() == 2, "{life:?}");
     assert_eq!(life.end.as_secs(), 6);
 }
 
 #[test]
 fn a_program_that_goes_to_the_background_still_runs() {
-    if can_trace() {
-        let program = Program::new("/bin/sh").args(["-c", "setsid sh -c 'sleep 5; exit 3' & sleep 1"]);
-        let life = live(1, &program);
-        assert_eq!((life.end.as_secs(), life.status), (5, 3));
-    }
+    let program = Program::new("/bin/sh").args(["-c", "setsid sh -c 'sleep 5; exit 3' & sleep 1"]);
+    let life = live(1, &program);
+    assert_eq!((life.end.as_secs(), life.status), (5, 3));
 }
 
 #[test]
@@ -90,7 +88,7 @@ import subprocess
 data = bytes(range(256)) * 16384
 print(subprocess.run(['cat'], input=data, capture_output=True).stdout == data)
 print('x' * 4_000_000)";
-    let Some(life) = python(script) else { return };
+    let life = python(script);
     assert!(life.printed.starts_with("True\nxxx") && life.printed.len() == 4_000_006);
 }
 
@@ -141,7 +139,7 @@ def write():
     os.write(writer, b'x')
 threading.Thread(target=write).start()
 while not select.select([reader], [], [], 0)[0]: pass";
-    let Some(life) = python(script) else { return };
+    let life = python(script);
     assert_eq!(life.end.as_secs(), 5);
 }
 

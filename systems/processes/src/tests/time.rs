@@ -2,15 +2,13 @@
 
 use std::time::{Duration, Instant};
 
-use super::{can_trace, installed, python, single};
+use super::{installed, python, single};
 use crate::{Engine, Event, NodeId, Program};
 
 #[test]
 fn an_hour_of_sleep_takes_no_time() {
     let start = Instant::now();
-    let Some(life) = python("import time; a = time.monotonic(); time.sleep(3600); print(time.monotonic() - a)") else {
-        return;
-    };
+    let life = python("import time; a = time.monotonic(); time.sleep(3600); print(time.monotonic() - a)");
     let slept: f64 = life.printed.trim().parse().unwrap();
     assert!((3600.0..3600.001).contains(&slept), "{slept}");
     assert!(life.end >= Duration::from_hours(1) && start.elapsed() < Duration::from_mins(1));
@@ -30,11 +28,11 @@ print(open('/dev/urandom', 'rb').read(8), open('/proc/self/stat').read(), os.cpu
 
 #[test]
 fn addresses_repeat_where_the_machine_allows_it() {
-    if Engine::fixes_addresses() {
-        python("print(id(object()))");
-    } else {
-        println!("skipped: address randomization cannot be disabled");
-    }
+    assert!(
+        Engine::fixes_addresses(),
+        "this test must disable address randomization; in a container, allow the `personality` system call"
+    );
+    python("print(id(object()))");
 }
 
 /// What `cat FILE` prints on a node, alone.
@@ -48,9 +46,6 @@ fn file(engine: &mut Engine, node: NodeId, path: &str) -> String {
 
 #[test]
 fn a_run_begins_on_the_date_that_was_set() {
-    if !can_trace() {
-        return;
-    }
     let (_folder, mut engine, node) = single(1);
     let day = Duration::from_hours(24 * 365 * 60);
     engine.set_date(day);
@@ -62,9 +57,6 @@ fn a_run_begins_on_the_date_that_was_set() {
 
 #[test]
 fn a_loss_of_power_starts_the_machine_anew_and_a_restart_does_not() {
-    if !can_trace() {
-        return;
-    }
     let (_folder, mut engine, node) = single(1);
     let boot_id = "/proc/sys/kernel/random/boot_id";
     let up =
@@ -78,7 +70,7 @@ fn a_loss_of_power_starts_the_machine_anew_and_a_restart_does_not() {
 
 #[test]
 fn what_waits_for_a_date_follows_the_clock_when_it_is_set() {
-    let Some(python) = installed("python3").filter(|_| can_trace()) else { return };
+    let python = installed("python3");
     let script = "
 import ctypes, os, threading, time
 libc, start = ctypes.CDLL(None, use_errno=True), time.monotonic()

@@ -28,7 +28,7 @@ tried('a folder:', lambda: os.mkdir('folder'))
 tried('in memory:', lambda: os.write(os.open('/dev/shm/file', os.O_CREAT | os.O_RDWR), b'text'))
 time.sleep(2)
 tried('later:', lambda: os.pwrite(written, b'b', 12_288))";
-    let Some((_folder, mut engine, node)) = with(script) else { return };
+    let (_folder, mut engine, node) = with(script);
     run_until(&mut engine, Duration::from_secs(1));
     engine.trouble_disk(node, Trouble { full: true, ..Trouble::default() });
     run_until(&mut engine, Duration::from_secs(3));

@@ -6,7 +6,7 @@ mod power;
 use std::fs;
 use std::time::Duration;
 
-use super::{can_trace, installed, single};
+use super::{installed, single};
 use crate::{DiskUse, Engine, Event, NodeId, Program, Trouble};
 
 /// Runs a node until `until`.
@@ -23,14 +23,11 @@ fn run_until(engine: &mut Engine, until: Duration) -> Vec<Event> {
 }
 
 /// A node on which this script runs.
-fn with(script: &str) -> Option<(tempfile::TempDir, Engine, NodeId)> {
-    let python = installed("python3")?;
-    if !can_trace() {
-        return None;
-    }
+fn with(script: &str) -> (tempfile::TempDir, Engine, NodeId) {
+    let python = installed("python3");
     let (folder, mut engine, node) = single(1);
     engine.start(node, &Program::new(python).args(["-u", "-c", script])).unwrap();
-    Some((folder, engine, node))
+    (folder, engine, node)
 }
 
 const WRITES: &str = "
@@ -48,7 +45,7 @@ time.sleep(1000)";
 
 #[test]
 fn a_loss_of_power_leaves_what_was_synced() {
-    let Some((_folder, mut engine, node)) = with(WRITES) else { return };
+    let (_folder, mut engine, node) = with(WRITES);
     run_until(&mut engine, Duration::from_secs(1));
     let read = |engine: &Engine, name| fs::read_to_string(engine.folder(node).join(name)).unwrap();
     assert_eq!((read(&engine, "f"), read(&engine, "never")), ("FIrst second".into(), "synced".into()));
@@ -60,7 +57,7 @@ fn a_loss_of_power_leaves_what_was_synced() {
 
 #[test]
 fn a_flipped_bit_is_one_bit_and_a_new_disk_is_empty_but_for_the_log() {
-    let Some((_folder, mut engine, node)) = with(WRITES) else { return };
+    let (_folder, mut engine, node) = with(WRITES);
     run_until(&mut engine, Duration::from_secs(1));
     engine.kill(node).unwrap();
     // 12 bytes in the first file, and 6 in the second
@@ -75,11 +72,7 @@ fn a_flipped_bit_is_one_bit_and_a_new_disk_is_empty_but_for_the_log() {
 
 #[test]
 fn a_crash_leaves_all_files_and_kills_the_children_too() {
-    let Some((_folder, mut engine, node)) =
-        with(&WRITES.replace("time.sleep(1000)", "os.fork(); os.system('sleep 1000')"))
-    else {
-        return;
-    };
+    let (_folder, mut engine, node) = with(&WRITES.replace("time.sleep(1000)", "os.fork(); os.system('sleep 1000')"));
     run_until(&mut engine, Duration::from_secs(1));
     engine.kill(node).unwrap();
     assert!(!engine.is_running(node) && engine.next_timer().is_none());
@@ -97,7 +90,7 @@ for _ in range(3):
         try: act(); print('did')
         except OSError as error: print(error.strerror, round(time.monotonic() - start))
     time.sleep(10)";
-    let Some((_folder, mut engine, node)) = with(script) else { return };
+    let (_folder, mut engine, node) = with(script);
     run_until(&mut engine, Duration::from_secs(5));
     assert_eq!(engine.take_disk_use(node), DiskUse { refused_writes: 0, syncs: 1, is_syncing: false });
     engine.trouble_disk(node, Trouble { full: true, ..Trouble::default() });
@@ -113,11 +106,7 @@ for _ in range(3):
 
 #[test]
 fn a_paused_program_stands_and_finds_that_time_has_passed() {
-    let Some((_folder, mut engine, node)) =
-        with("import time\nwhile True: time.sleep(1); print(round(time.time()) % 1000)")
-    else {
-        return;
-    };
+    let (_folder, mut engine, node) = with("import time\nwhile True: time.sleep(1); print(round(time.time()) % 1000)");
     run_until(&mut engine, Duration::from_millis(2500));
     engine.pause(node);
     assert_eq!(engine.next_timer(), None);

@@ -4,16 +4,16 @@ use std::fs;
 use std::time::Duration;
 
 use super::{run_until, with};
-use crate::tests::{can_trace, installed, single};
+use crate::tests::{installed, single};
 use crate::{Program, Trouble};
 
 /// What `finds` prints after a loss of power, before which `writes` ran for a second. `file(name, flags)` opens one for both of them.
-fn after(torn_permille: u16, writes: &str, finds: &str) -> Option<String> {
+fn after(torn_permille: u16, writes: &str, finds: &str) -> String {
     after_troubles(torn_permille, &[(1, Trouble::default())], writes, finds)
 }
 
 /// The same with a disk that has these troubles, each from the second before its own on.
-fn after_troubles(torn_permille: u16, troubles: &[(u64, Trouble)], writes: &str, finds: &str) -> Option<String> {
+fn after_troubles(torn_permille: u16, troubles: &[(u64, Trouble)], writes: &str, finds: &str) -> String {
     const BEGIN: &str = "import ctypes, fcntl, mmap, os, time
 libc = ctypes.CDLL(None)
 def file(name, flags=0): return os.open(name, os.O_CREAT | os.O_RDWR | flags)
@@ -24,7 +24,7 @@ def write(name, text, flags=0):
 def sync(name='.'): os.fsync(os.open(name, os.O_RDONLY))
 def read(name): return open(name, 'rb').read().rstrip(b'\\0').decode() if os.path.exists(name) else None
 ";
-    let (_folder, mut engine, node) = with(&format!("{BEGIN}{writes}\ntime.sleep(1000)"))?;
+    let (_folder, mut engine, node) = with(&format!("{BEGIN}{writes}\ntime.sleep(1000)"));
     for &(until, trouble) in troubles {
         engine.trouble_disk(node, trouble);
         run_until(&mut engine, Duration::from_secs(until));
@@ -36,11 +36,11 @@ def read(name): return open(name, 'rb').read().rstrip(b'\\0').decode() if os.pat
     let finds = Program::new("/usr/bin/python3").args(["-u", "-c", &format!("{BEGIN}{finds}")]);
     engine.start(node, &finds).unwrap();
     run_until(&mut engine, Duration::from_secs(100));
-    Some(fs::read_to_string(log).unwrap())
+    fs::read_to_string(log).unwrap()
 }
 
 fn check(torn_permille: u16, writes: &str, finds: &str, wanted: &str) {
-    let Some(found) = after(torn_permille, writes, finds) else { return };
+    let found = after(torn_permille, writes, finds);
     assert_eq!(found.trim(), wanted, "with {torn_permille} ‰ torn");
 }
 
@@ -155,7 +155,7 @@ print(*map(read, ('replaced', 'renamed', 'removed', 'folder/moved')), os.stat('l
 fn the_sync_of_a_new_file_keeps_its_name_only_by_luck() {
     let writes = "for number in range(40): os.fsync(write(f'{number}', b'text'))";
     let finds = "found = [read(name) for name in os.listdir('.') if name != 'log']; print(len(found), {*found})";
-    let Some(found) = after(0, writes, finds) else { return };
+    let found = after(0, writes, finds);
     let kept: u32 = found.split(' ').next().unwrap().parse().unwrap();
     assert!((5..35).contains(&kept) && found.ends_with("{'text'}\n"), "{found}");
 }
@@ -176,7 +176,7 @@ for file in files: os.fsync(file)";
     let finds = "print(read('given up'), read('written again'), os.stat('given up').st_size)";
     let fails = Trouble { sync_fails: true, ..Trouble::default() };
     let troubles = [(1, Trouble::default()), (3, fails), (5, Trouble::default())];
-    let Some(found) = after_troubles(0, &troubles, writes, finds) else { return };
+    let found = after_troubles(0, &troubles, writes, finds);
     assert_eq!(found, "old  old newer 7\n");
 }
 
@@ -224,11 +224,11 @@ while True:
     time.sleep(0.0003)";
 
 /// How often the store has lost a number that it had acknowledged, or keeps half a file, in some losses of power.
-fn losses(store: &str) -> Option<usize> {
+fn losses(store: &str) -> usize {
     let begin = "import os, time\ndef sync(): os.fsync(os.open('.', os.O_RDONLY))\n";
     let mut lost = 0;
     for case in 0..16_u64 {
-        let (_folder, mut engine, node) = with(&format!("{begin}{store}"))?;
+        let (_folder, mut engine, node) = with(&format!("{begin}{store}"));
         engine.trouble_disk(node, Trouble { sync_takes: Duration::from_micros(700), ..Trouble::default() });
         run_until(&mut engine, Duration::from_micros(5000 + 211 * case));
         engine.lose_power(node, (case * 64 % 1000) as u16).unwrap();
@@ -240,15 +240,15 @@ fn losses(store: &str) -> Option<usize> {
         assert!(acknowledged > 0);
         lost += usize::from(!whole || numbers.next().is_none());
     }
-    Some(lost)
+    lost
 }
 
 #[test]
 fn a_store_that_syncs_loses_nothing_and_one_that_leaves_out_a_sync_does() {
-    let Some(lost) = losses(STORE) else { return };
+    let lost = losses(STORE);
     assert_eq!(lost, 0);
     for left_out in ["os.fsync(new)", "sync()"] {
-        assert!(losses(&STORE.replace(left_out, "pass")).unwrap() > 0, "without {left_out}");
+        assert!(losses(&STORE.replace(left_out, "pass")) > 0, "without {left_out}");
     }
 }
 
@@ -275,7 +275,7 @@ fn sqlite_keeps_what_it_committed() {
         ["DELETE", "TRUNCATE", "WAL"].into_iter().flat_map(|mode| (0..5_u64).map(move |case| (mode, case)))
     {
         let script = SQLITE.replace("MODE", mode);
-        let Some((_folder, mut engine, node)) = with(&script) else { return };
+        let (_folder, mut engine, node) = with(&script);
         engine.trouble_disk(node, Trouble { sync_takes: Duration::from_micros(700), ..Trouble::default() });
         run_until(&mut engine, Duration::from_micros(40_000 + 1537 * case));
         engine.lose_power(node, (case * 240) as u16).unwrap();
@@ -291,10 +291,7 @@ fn sqlite_keeps_what_it_committed() {
 
 #[test]
 fn postgres_keeps_what_it_committed() {
-    let Some(postgres) = installed("postgres").and_then(|path| path.canonicalize().ok()) else { return };
-    if !can_trace() {
-        return;
-    }
+    let postgres = installed("postgres").canonicalize().unwrap();
     let programs = postgres.parent().unwrap().display();
     let script = format!(
         "[ -d data ] || {programs}/initdb -D data -U user --no-locale > /dev/null
@@ -362,7 +359,7 @@ os.sync()
 for number in range(60, 60 + 10 * draw.randrange(9)): change(number)"
         );
         let finds = format!("{begin}print(read('synced') == listed(), listed(), 'WANTED', read('synced'))");
-        let Some(found) = after(0, &writes, &finds) else { return };
+        let found = after(0, &writes, &finds);
         assert!(found.starts_with("True"), "seed {seed}: {found}");
     }
 }

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use super::linux::ready_to_run;
-use super::{can_trace, single};
+use super::single;
 use crate::{Engine, Event, Program};
 
 /// The most draws that a race may need.
@@ -35,12 +35,9 @@ fn printed_after(prepare: impl FnOnce(&Engine), program: &Program, draw: Option<
 
 /// The program of this source prints "right" in the usual order. In others it does not always if it has a race, and does if it is mended.
 fn check(source: &str) {
-    if !can_trace() {
-        return;
-    }
     let folder = tempfile::tempdir().unwrap();
     let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/tests/interleave").join(source);
-    let Some(program) = ready_to_run(&source, folder.path()) else { return };
+    let program = ready_to_run(&source, folder.path());
     let program = |mended: &str| Program::new(&program[0]).args([mended]).talks();
     assert_eq!(printed(&program("race"), None).trim(), "right", "the default order must not trigger the race");
     let wrong = (0..DRAWS).find(|&draw| printed(&program("race"), Some(draw)).trim() != "right");
@@ -84,7 +81,7 @@ fn no_breakpoint_changes_what_a_program_computes() {
 fn the_watchdog_does_not_change_where_threads_are_held_up() {
     let folder = tempfile::tempdir().unwrap();
     let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/tests/interleave/slow_calls.c");
-    let Some(program) = ready_to_run(&source, folder.path()).filter(|_| can_trace()) else { return };
+    let program = ready_to_run(&source, folder.path());
     let program = Program::new(&program[0]).talks();
     for draw in 0..4 {
         let disturbed = printed_after(|engine| engine.watchdog.disturb(), &program, Some(draw));
@@ -95,7 +92,7 @@ fn the_watchdog_does_not_change_where_threads_are_held_up() {
 fn is_always_right(source: &str) {
     let folder = tempfile::tempdir().unwrap();
     let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/tests/interleave").join(source);
-    let Some(program) = ready_to_run(&source, folder.path()).filter(|_| can_trace()) else { return };
+    let program = ready_to_run(&source, folder.path());
     for draw in 0..DRAWS {
         assert_eq!(printed(&Program::new(&program[0]).talks(), Some(draw)).trim(), "right", "interleaving {draw}");
     }

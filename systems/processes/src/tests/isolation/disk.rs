@@ -7,7 +7,7 @@ const LIST: &str = "print({name: read(f'{host}/{name}') for name in sorted(os.li
 
 #[test]
 fn a_power_loss_undoes_unsynced_changes_to_host_files() {
-    let Some(mut fixture) = Fixture::new() else { return };
+    let mut fixture = Fixture::new();
     for name in ["appended", "deleted", "deleted-durably", "renamed", "synced", "truncated"] {
         fixture.create_on_host(name, "old");
     }
@@ -36,7 +36,7 @@ os.remove('deleted'); os.rename('renamed', 'moved')";
 
 #[test]
 fn a_data_directory_outside_the_nodes_directory_is_on_its_disk() {
-    let Some(mut fixture) = Fixture::new() else { return };
+    let mut fixture = Fixture::new();
     let node = fixture.nodes[0];
     let script = "os.mkdir('/netsplit-test-data'); write('/netsplit-test-data/f', 'b'); os.sync()";
     assert_eq!(fixture.run(0, script), "");
@@ -50,7 +50,7 @@ fn a_data_directory_outside_the_nodes_directory_is_on_its_disk() {
 
 #[test]
 fn copying_a_host_file_counts_toward_the_limit_on_writes() {
-    let Some(fixture) = Fixture::new() else { return };
+    let fixture = Fixture::new();
     fixture.create_on_host("large", &"x".repeat(2 << 20));
     let cluster = tempfile::tempdir().unwrap();
     let mut engine = Engine::new(1, cluster.path(), Bounds { written_bytes: 1 << 20, ..Bounds::default() }).unwrap();

@@ -11,7 +11,7 @@ use crate::{Engine, PROJECT_DIRECTORY, Program};
 
 #[test]
 fn random_operations_behave_as_on_linux_and_leave_the_host_unchanged() {
-    let Some(fixture) = Fixture::new() else { return };
+    let fixture = Fixture::new();
     let script = concat!(env!("CARGO_MANIFEST_DIR"), "/src/tests/isolation/random_operations.py");
     let on_linux = |directory: &Path, seed: &str| {
         let mut command = Command::new(&fixture.python);
@@ -37,7 +37,7 @@ fn random_operations_behave_as_on_linux_and_leave_the_host_unchanged() {
 
 #[test]
 fn nodes_do_not_see_each_others_files() {
-    let Some(mut fixture) = Fixture::new() else { return };
+    let mut fixture = Fixture::new();
     let directories = ["/netsplit-test-data", "/var/lib/netsplit-test", "/dev/shm/netsplit-test"];
     let script = format!("for path in {directories:?}: os.mkdir(path); write(path + '/f', socket.gethostname())");
     assert_eq!([fixture.run(0, &script), fixture.run(1, &script)], ["", ""]);
@@ -52,7 +52,7 @@ fn nodes_do_not_see_each_others_files() {
 
 #[test]
 fn read_only_descriptors_do_not_reach_the_host() {
-    let Some(mut fixture) = Fixture::new() else { return };
+    let mut fixture = Fixture::new();
     fixture.create_on_host("file", "content");
     let before = snapshot(fixture.host.path());
     let script = "
@@ -72,7 +72,7 @@ print(oct(info.st_mode), info.st_mtime, info.st_ino == inode, os.read(fd, 9), os
 
 #[test]
 fn a_lock_on_a_host_directory_only_excludes_processes_of_the_same_node() {
-    let Some(mut fixture) = Fixture::new() else { return };
+    let mut fixture = Fixture::new();
     let script = "
 for _ in range(2): attempt(fcntl.flock, os.open(host, os.O_RDONLY), fcntl.LOCK_EX | fcntl.LOCK_NB)
 time.sleep(100)";
@@ -83,7 +83,7 @@ time.sleep(100)";
 /// The script only opens these files, or requests changes that would have no effect.
 #[test]
 fn kernel_settings_and_devices_are_out_of_reach() {
-    let Some(mut fixture) = Fixture::new() else { return };
+    let mut fixture = Fixture::new();
     let script = "
 attempt(os.open, '/proc/sys/kernel/printk', os.O_WRONLY)
 attempt(os.open, '/dev/kmsg', os.O_RDONLY)
@@ -98,10 +98,11 @@ attempt(write, '/proc/self/oom_score_adj', '1000')";
 /// The engine cannot tell where a deleted file came from, so only Landlock protects its other names.
 #[test]
 fn landlock_refuses_a_write_that_the_engine_lets_through() {
-    let Some(mut fixture) = Fixture::new() else { return };
-    if fixture.engine.nodes[0].files.landlock_ruleset().is_none() {
-        return println!("skipped: this kernel has no Landlock");
-    }
+    let mut fixture = Fixture::new();
+    assert!(
+        fixture.engine.nodes[0].files.landlock_ruleset().is_some(),
+        "this test needs a kernel with Landlock enabled"
+    );
     fixture.create_on_host("deleted", "original");
     fs::hard_link(fixture.host_path("deleted"), fixture.host_path("other")).unwrap();
     fixture
@@ -113,7 +114,7 @@ fn landlock_refuses_a_write_that_the_engine_lets_through() {
 
 #[test]
 fn a_shared_directory_is_the_hosts() {
-    let Some(mut fixture) = Fixture::new() else { return };
+    let mut fixture = Fixture::new();
     fixture.create_on_host("shared/file", "host");
     let script =
         "write(host + '/shared/file', ' ' + socket.gethostname(), 'a'); write(host + '/shared/../private', '')";
@@ -130,7 +131,7 @@ fn a_shared_directory_is_the_hosts() {
 
 #[test]
 fn a_project_runs_the_same_way_from_any_location() {
-    let Some(fixture) = Fixture::new() else { return };
+    let fixture = Fixture::new();
     let script = format!(
         "#!{} -IS
 import ctypes, os, subprocess, sys

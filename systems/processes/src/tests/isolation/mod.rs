@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use tempfile::TempDir;
 
-use super::{can_trace, installed, single};
+use super::{installed, single};
 use crate::{Engine, Machine, NodeId, Program};
 
 /// Two nodes, and a directory of the host that their scripts know as `host`.
@@ -25,11 +25,11 @@ struct Fixture {
 }
 
 impl Fixture {
-    fn new() -> Option<Fixture> {
-        let python = installed("python3").filter(|_| can_trace())?;
+    fn new() -> Fixture {
+        let python = installed("python3");
         let (cluster, mut engine, first) = single(1);
         let second = engine.add_node(Machine { name: "n2".into(), address: [10, 0, 0, 2].into() }).unwrap();
-        Some(Fixture { engine, nodes: [first, second], python, host: tempfile::tempdir().unwrap(), _cluster: cluster })
+        Fixture { engine, nodes: [first, second], python, host: tempfile::tempdir().unwrap(), _cluster: cluster }
     }
 
     fn host_path(&self, name: &str) -> PathBuf {

@@ -10,7 +10,7 @@ use super::Fixture;
 
 #[test]
 fn the_hosts_sockets_and_pipes_do_not_exist() {
-    let Some(mut fixture) = Fixture::new() else { return };
+    let mut fixture = Fixture::new();
     let abstract_name = SocketAddr::from_abstract_name(fixture.host.path().as_os_str().as_encoded_bytes()).unwrap();
     let listeners = [UnixListener::bind(fixture.host_path("stream")), UnixListener::bind_addr(&abstract_name)];
     let datagrams = UnixDatagram::bind(fixture.host_path("datagram")).unwrap();
@@ -34,7 +34,7 @@ print(os.listdir(host))";
 
 #[test]
 fn every_node_can_bind_an_address_that_the_host_uses() {
-    let Some(mut fixture) = Fixture::new() else { return };
+    let mut fixture = Fixture::new();
     let _host = UnixListener::bind(fixture.host_path("socket")).unwrap();
     let script = "
 deep = host + '/' + 'd' * (100 - len(host)); os.mkdir(deep)
@@ -52,7 +52,7 @@ time.sleep(100)";
 
 #[test]
 fn the_lock_file_of_a_server_on_the_host_does_not_exist() {
-    let Some(mut fixture) = Fixture::new() else { return };
+    let mut fixture = Fixture::new();
     let lock = tempfile::Builder::new().suffix(".lock").tempfile_in("/tmp").unwrap();
     assert_eq!(fixture.run(0, &format!("attempt(write, '{}', '1', 'x')", lock.path().display())), "None\n");
     assert_eq!(lock.as_file().metadata().unwrap().len(), 0);
@@ -60,7 +60,7 @@ fn the_lock_file_of_a_server_on_the_host_does_not_exist() {
 
 #[test]
 fn an_automatic_address_is_deterministic_and_can_be_answered() {
-    let Some(mut fixture) = Fixture::new() else { return };
+    let mut fixture = Fixture::new();
     let script = "
 server, client = (socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) for _ in range(2))
 server.bind('\\0server'); client.bind('')
@@ -73,7 +73,7 @@ print(request, sender, sender == client.getsockname(), client.recvfrom(9))";
 
 #[test]
 fn the_hosts_processes_and_shared_memory_do_not_exist() {
-    let Some(mut fixture) = Fixture::new() else { return };
+    let mut fixture = Fixture::new();
     let memory = tempfile::NamedTempFile::new_in("/dev/shm").unwrap();
     // Signal 0 only tests whether the process exists. The node's own process may have the same number by chance.
     let script = format!(

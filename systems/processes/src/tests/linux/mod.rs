@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
 use std::thread;
 
-use super::{can_trace, installed, live};
+use super::{installed, live};
 use crate::{Engine, Program};
 
 /// What a program printed, and its status.
@@ -35,15 +35,15 @@ fn under_the_engine(program: &[PathBuf]) -> Seen {
 }
 
 /// What to run for a source file, compiled into `folder` if it is one in C.
-pub(super) fn ready_to_run(source: &Path, folder: &Path) -> Option<Vec<PathBuf>> {
-    if source.extension()? == "py" {
-        return Some(vec![installed("python3")?, source.into()]);
+pub(super) fn ready_to_run(source: &Path, folder: &Path) -> Vec<PathBuf> {
+    if source.extension().is_some_and(|extension| extension == "py") {
+        return vec![installed("python3"), source.into()];
     }
     let program = folder.join("program");
-    let mut gcc = Command::new(installed("gcc")?);
+    let mut gcc = Command::new(installed("gcc"));
     let compiled = output(gcc.args(["-O1", "-w", "-pthread", "-o"]).arg(&program).arg(source));
     assert!(compiled.status.success(), "{}: {}", source.display(), String::from_utf8_lossy(&compiled.stderr));
-    Some(vec![program])
+    vec![program]
 }
 
 /// The first line in which both differ, if any does.
@@ -61,7 +61,7 @@ const AT_A_TIME: usize = 4;
 
 fn compare(source: &Path) -> Option<String> {
     let folder = tempfile::tempdir().unwrap();
-    let program = ready_to_run(source, folder.path())?;
+    let program = ready_to_run(source, folder.path());
     let engine = under_the_engine(&program);
     let mut found = None;
     for _ in 0..TRIES {
@@ -75,9 +75,6 @@ fn compare(source: &Path) -> Option<String> {
 
 #[test]
 fn programs_see_what_plain_linux_shows_them() {
-    if !can_trace() {
-        return;
-    }
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/tests/linux");
     let sources = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
     let mut sources: Vec<PathBuf> = sources.filter(|path| path.extension().is_some_and(|kind| kind != "rs")).collect();
