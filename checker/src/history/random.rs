@@ -1,5 +1,5 @@
 //! Small random histories of registers, for comparisons with brute force. `NETSPLIT_RANDOM_HISTORIES` says how many a
-//! test compares (20,000).
+//! test compares. The default is 20,000 in the release profile, which CI runs, and 2,000 in the dev profile.
 
 use std::fmt::Write;
 
@@ -8,7 +8,8 @@ use crate::history::drawing::draw;
 
 /// As many histories a test compares.
 pub(crate) fn histories() -> u64 {
-    std::env::var("NETSPLIT_RANDOM_HISTORIES").ok().and_then(|n| n.parse().ok()).unwrap_or(20_000)
+    let default = if cfg!(debug_assertions) { 2_000 } else { 20_000 };
+    std::env::var("NETSPLIT_RANDOM_HISTORIES").ok().and_then(|n| n.parse().ok()).unwrap_or(default)
 }
 
 /// Steele, Lea & Flood 2014.

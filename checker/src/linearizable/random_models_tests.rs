@@ -147,8 +147,11 @@ fn check<S: Specification<Model: 'static>>(draw: &Draw<S>, near_linear: bool) {
     let counts = draw.compare(share());
     println!("illegal and legal histories, and how many of each the near-linear engine decided: {counts:?}");
     let few = share() / 20;
-    assert!(counts[0].iter().all(|&verdict| verdict >= few), "{counts:?}");
-    assert!(!near_linear || counts[1].iter().all(|&decided| decided >= few), "{counts:?}");
+    assert!(random::histories() < 20_000 || counts[0].iter().all(|&verdict| verdict >= few), "{counts:?}");
+    assert!(
+        random::histories() < 20_000 || !near_linear || counts[1].iter().all(|&decided| decided >= few),
+        "{counts:?}"
+    );
 }
 
 fn number(random: &mut SplitMix, below: u64) -> i64 {

@@ -161,7 +161,7 @@ mod tests {
             counts[usize::from(found)] += 1;
         }
         println!("(violated, satisfied): {counts:?}, undecided: {open}");
-        assert!(counts.iter().all(|count| *count > 0));
+        assert!(random::histories() < 20_000 || counts.iter().all(|count| *count > 0));
     }
 
     fn push(history: &mut History, client: usize, f: &str, key: &str, value: &Value) {

@@ -174,7 +174,7 @@ mod tests {
             assert_eq!(describe(&short.levels), describe(&long.levels), "seed {seed}: {text}");
             counts[usize::from(long.verdict.is_invalid())] += 1;
         }
-        assert!(counts.iter().all(|count| *count > 0), "{counts:?}");
+        assert!(random::histories() < 20_000 || counts.iter().all(|count| *count > 0), "{counts:?}");
     }
 
     #[test]
