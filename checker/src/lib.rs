@@ -38,6 +38,7 @@
 
 #[doc(hidden)]
 pub mod escape;
+mod excerpt;
 pub mod finding;
 pub mod formats;
 mod hash;

@@ -95,7 +95,7 @@ fn interpret_responses(events: &mut [Event]) -> Option<String> {
         }
         if is_doubtful {
             let text = response.to_string();
-            first = first.or_else(|| Some((event.index, super::json_value::shortened(&text))));
+            first = first.or_else(|| Some((event.index, crate::excerpt::shortened(&text))));
             (event.kind, event.value) = (Kind::Info, given);
             event.error.get_or_insert_with(|| text.into());
         }
@@ -147,7 +147,7 @@ pub(super) fn complete(events: &mut [Event]) -> Vec<String> {
         format!("event {at} (and possibly others) {how}; using the completion's value for both")
     });
     let ignored = ignored.map(|(at, answer)| {
-        let answer = super::json_value::shortened(&answer);
+        let answer = crate::excerpt::shortened(&answer);
         format!(
             "event {at} (and possibly others) returned {answer} for a write; treating it as an \
              acknowledgment, not as the written value"

@@ -4,9 +4,9 @@
 use super::FormatError;
 use super::cursor::{Shared, utf8};
 use super::input::Input;
-use super::json_value::shortened;
 use super::transactions::{MICRO_OP_BYTES, MicroOp, Transaction, history, word};
 use crate::History;
+use crate::excerpt::shortened;
 
 pub(super) fn read(input: &mut Input<'_>, shared: &mut Shared) -> Result<(History, Vec<String>), FormatError> {
     let mut sessions: Vec<(u64, Vec<Transaction>)> = vec![(0, Vec::new())];

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::json_value::shortened;
+use crate::excerpt::shortened;
 use crate::{Actor, Event, Kind};
 
 /// As many clients are named in a remark.

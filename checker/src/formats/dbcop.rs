@@ -3,9 +3,8 @@
 
 use super::FormatError;
 use super::cursor::{Cursor, Shared, located, utf8};
-use super::detect::members;
 use super::input::{Input, Syntax};
-use super::json::find_array;
+use super::json_scan::{find_array, members};
 use super::json_value::only_value;
 use super::transactions::{MICRO_OP_BYTES, MicroOp, Transaction, begin_at_zero, history};
 use crate::{History, Value};

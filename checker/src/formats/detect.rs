@@ -1,10 +1,10 @@
 //! Which format a file is in, by its first bytes.
 
 use super::cursor::Shared;
-use super::json::HISTORIES;
-use super::json_value::shortened;
+use super::json_scan::{HISTORIES, members};
 use super::table::Header;
 use super::{Format, Limits, dbcop, jepsen_log, jsonl, logfmt, other_files};
+use crate::excerpt::shortened;
 
 /// The format of a file that begins with `first`, unpacked: some kilobytes are enough. None if it is empty or like none.
 pub fn detect(first: &[u8]) -> Option<Format> {
@@ -79,34 +79,6 @@ fn objects(text: &str) -> Format {
         *value == b'[' && HISTORIES.iter().any(|history| name.eq_ignore_ascii_case(history))
     };
     if !is_operation && members.iter().any(holds_history) { Format::Json } else { Format::Ndjson }
-}
-
-/// The names in the first object of `text`, as far as it is there, each with the first byte of its value.
-pub(super) fn members(text: &str) -> Vec<(&str, u8)> {
-    let bytes = text.as_bytes();
-    let (mut members, mut depth, mut at) = (Vec::new(), 0_u64, 0);
-    while let Some(byte) = bytes.get(at) {
-        at += 1;
-        match byte {
-            b'{' | b'[' => depth += 1,
-            b'}' | b']' if depth <= 1 => break,
-            b'}' | b']' => depth -= 1,
-            b'"' => {
-                let begin = at;
-                while !matches!(bytes.get(at), None | Some(b'"')) {
-                    at += 1 + usize::from(bytes[at] == b'\\');
-                }
-                let name = text.get(begin..at).unwrap_or_default();
-                at += 1;
-                let rest = text.get(at..).unwrap_or_default().trim_start();
-                if let (1, Some(value)) = (depth, rest.strip_prefix(':')) {
-                    members.push((name, value.trim_start().as_bytes().first().copied().unwrap_or(0)));
-                }
-            }
-            _ => {}
-        }
-    }
-    members
 }
 
 fn by_lines(text: &str) -> Option<Format> {

@@ -1,11 +1,9 @@
 //! How long operations took, where a row has that in place of when they began or ended.
 
-use super::columns::kind;
-use super::cursor::Shared;
-use super::rows::Row;
-use super::third_party::{Importer, shown};
-use super::times::decimal;
+use super::decimal::{decimal, number};
+use super::times::Clock;
 use crate::Value;
+use crate::excerpt::shown;
 
 /// Units as people and Go write them behind a number, with their length as a power of ten and a factor.
 const UNITS: [(&str, i32, i128); 12] = [
@@ -56,55 +54,10 @@ fn of_clock(text: &str) -> Option<(&str, &str, &str)> {
     Some((hours, minutes, seconds))
 }
 
-/// The text of a number, whichever way the cell holds it.
-pub(super) fn number(value: &Value) -> Option<String> {
-    let text = match value {
-        Value::Int(n) => n.to_string(),
-        Value::Number(text) | Value::Text(text) => text.trim().replacen(',', ".", 1),
-        _ => return None,
-    };
-    decimal(&text, 0).map(|_| text)
-}
-
-impl Row {
-    /// Completes the times: of an operation that began or ended then and took so long.
-    pub(super) fn complete_times(&mut self, importer: &mut Importer, shared: &mut Shared) -> Result<(), String> {
-        let lasted = std::mem::take(&mut self.lasted);
-        if lasted.is_nil() {
-            return Ok(());
-        }
-        // events and steps of transactions need no more than their order
-        let is_event = self.fields.kind.as_text().and_then(kind).is_some() || !self.txn.is_nil();
-        let begins = match (self.start.is_nil(), self.end.is_nil()) {
-            (true, true) if !is_event => {
-                return Err(if self.fields.time.is_nil() {
-                    format!("the row has a `{}`, but neither `start` nor `end`", importer.lengths.name)
-                } else {
-                    "the time could be either the start or the end of the operation; rename the column to \
-                     `start` or `end`"
-                        .to_owned()
-                });
-            }
-            (false, true) => true,
-            (true, false) => false,
-            _ => {
-                shared.left_out.note(&importer.lengths.name);
-                return Ok(());
-            }
-        };
-        let known = std::mem::take(if begins { &mut self.start } else { &mut self.end });
-        let passed = importer.passed(&known, &lasted)?;
-        let passed = if begins { passed } else { format!("-{passed}") };
-        let other = Value::list([known.clone(), Value::text(passed)]);
-        (self.start, self.end) = if begins { (known, other) } else { (other, known) };
-        Ok(())
-    }
-}
-
-impl Importer {
+impl Lengths {
     /// What has passed since `known` or until then: nanoseconds, or a number in the unit of the file's times.
-    fn passed(&mut self, known: &Value, lasted: &Value) -> Result<String, String> {
-        let name = self.lengths.name.clone();
+    pub(super) fn passed(&mut self, clock: &mut Clock, known: &Value, lasted: &Value) -> Result<String, String> {
+        let name = self.name.clone();
         let fail = |what: String| Err(format!("`{name}` {what}"));
         let wrong = || format!("must be a duration such as 3.2ms, found {}", shown(lasted));
         let plain = number(lasted);
@@ -112,19 +65,19 @@ impl Importer {
             return fail(wrong());
         }
         let is_number = number(known).is_some();
-        let nanoseconds = match (&plain, self.lengths.unit) {
+        let nanoseconds = match (&plain, self.unit) {
             (Some(_), None) if !is_number => {
                 return fail(format!("has no unit; add the unit to the column name, as in `{name}_ms`"));
             }
             (Some(text), None) => {
-                self.lengths.guesses = true;
+                self.guesses = true;
                 return Ok(text.clone());
             }
             (Some(text), Some(unit)) => decimal(text, unit),
             (None, _) => lasted.as_text().and_then(nanoseconds),
         };
         let Some(nanoseconds) = nanoseconds else { return fail(wrong()) };
-        if is_number && !self.clock.knows_unit_of(known) {
+        if is_number && !clock.knows_unit_of(known) {
             return Err("the timestamps have no unit; add the unit to the column name, as in `start_ms`".to_owned());
         }
         Ok(format!("{nanoseconds}ns"))

@@ -5,9 +5,10 @@ use std::io::{self, Write};
 use super::FormatError;
 use super::cursor::{Cursor, Problem, Shared, located, utf8};
 use super::edn_value::{entries_of, skip_space, value, write as write_value, write_name, write_string};
+use super::fields::Fields;
 use super::input::{Input, Syntax};
 use super::own::kind_name;
-use super::third_party::{Fields, Importer};
+use super::third_party::Importer;
 use crate::{Actor, History, Value};
 
 pub(super) fn read(input: &mut Input<'_>, shared: &mut Shared) -> Result<(History, Vec<String>), FormatError> {

@@ -8,8 +8,9 @@ use std::borrow::Cow;
 use std::io::{self, Write};
 
 use super::cursor::{Cursor, Problem, Spelling};
-use super::json_value::{shortened, unicode};
+use super::json_value::unicode;
 use crate::Value;
+use crate::excerpt::shortened;
 
 const NUMBER: &str = "netsplit/number";
 

@@ -13,9 +13,10 @@ use std::collections::BTreeMap;
 use super::FormatError;
 use super::cursor::{Cursor, Problem, Shared, located, utf8};
 use super::edn_value;
+use super::fields::Fields;
 use super::input::Input;
 use super::own::kind;
-use super::third_party::{Fields, Importer};
+use super::third_party::Importer;
 use crate::{History, Kind, Value};
 
 /// The parts of a line that logs an operation.

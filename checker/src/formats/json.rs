@@ -6,6 +6,7 @@ use std::sync::Arc;
 use super::columns::{Column, Ending, column, kind};
 use super::cursor::{Cursor, Problem, Shared, located, utf8};
 use super::input::{Input, Syntax};
+use super::json_scan::{HISTORIES, fail, find_array};
 use super::json_value::{end, members, value};
 use super::rows::Row;
 use super::third_party::Importer;
@@ -34,10 +35,6 @@ pub(super) fn read_array(input: &mut Input<'_>, shared: &mut Shared) -> Result<(
         return fail(input, "unexpected text after the closing `]` of the history");
     }
     importer.finish(shared)
-}
-
-fn fail<T>(input: &Input<'_>, reason: &str) -> Result<T, FormatError> {
-    Err(FormatError { line: input.line, reason: reason.to_owned() })
 }
 
 /// Takes all operations, and the bracket after them.
@@ -156,59 +153,4 @@ pub(super) fn read_lines(input: &mut Input<'_>, shared: &mut Shared) -> Result<(
         importer.warn(format!("ignored lines that do not describe an operation: {others}"));
     }
     importer.finish(shared)
-}
-
-/// Under these names a history stands inside another object.
-pub(super) const HISTORIES: [&str; 5] = ["history", "operations", "ops", "events", "entries"];
-
-/// Takes an object's members up to an array under one of `names` and its bracket, and gives its name.
-pub(super) fn find_array(input: &mut Input<'_>, names: &[&'static str]) -> Result<&'static str, FormatError> {
-    let mut name = Vec::new();
-    loop {
-        match input.next_token(Syntax::Json)? {
-            Some(b'"') => take_string(input, &mut name)?,
-            Some(b',') => continue,
-            _ => return fail(input, "expected an object with a `history` array of operations"),
-        }
-        if input.next_token(Syntax::Json)? != Some(b':') {
-            return fail(input, "expected `:`");
-        }
-        let first = input.next_token(Syntax::Json)?;
-        let found = names.iter().copied().find(|known| known.as_bytes() == name.to_ascii_lowercase());
-        if let (Some(b'['), Some(found)) = (first, found) {
-            return Ok(found);
-        }
-        skip_value(input, first, &mut name)?;
-    }
-}
-
-/// Takes the rest of a string, whose first quote was taken. Space inside is left out, which no name that is looked for has.
-fn take_string(input: &mut Input<'_>, text: &mut Vec<u8>) -> Result<(), FormatError> {
-    text.clear();
-    loop {
-        match input.next_token(Syntax::Json)? {
-            Some(b'"') => return Ok(()),
-            Some(b'\\') => drop(input.next_token(Syntax::Json)?),
-            Some(byte) if text.len() < 64 => text.push(byte),
-            Some(_) => {}
-            None => return fail(input, "the file ends inside a string"),
-        }
-    }
-}
-
-/// Takes a value that begins with `first`, without looking at it.
-fn skip_value(input: &mut Input<'_>, first: Option<u8>, scratch: &mut Vec<u8>) -> Result<(), FormatError> {
-    let mut depth = 0_u64;
-    let mut token = first;
-    loop {
-        match token {
-            Some(b'"') => take_string(input, scratch)?,
-            Some(b'{' | b'[') => depth += 1,
-            Some(b'}' | b']') if depth > 0 => depth -= 1,
-            Some(b',') if depth == 0 => return Ok(()),
-            Some(b'}') | None => return fail(input, "the object has no `history` array of operations"),
-            Some(_) => {}
-        }
-        token = input.next_token(Syntax::Json)?;
-    }
 }

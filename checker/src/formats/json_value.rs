@@ -9,6 +9,7 @@ use std::io::{self, Write};
 
 use super::cursor::{Cursor, Problem};
 use crate::Value;
+use crate::excerpt::shortened;
 
 const MAP: &str = "$map";
 const NUMBER: &str = "$number";
@@ -218,11 +219,6 @@ fn is_number(token: &str) -> Option<bool> {
         && fraction.is_none_or(digits)
         && exponent.is_none_or(digits);
     fine.then_some(fraction.is_none() && exponent.is_none())
-}
-
-/// Enough of a token for an error to show.
-pub(crate) fn shortened(token: &str) -> String {
-    if token.chars().count() <= 40 { token.to_owned() } else { token.chars().take(40).chain(['…']).collect() }
 }
 
 /// The string that begins here.

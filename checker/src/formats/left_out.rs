@@ -1,6 +1,6 @@
 //! The columns and fields that mean nothing to us: nobody should believe that they were looked at.
 
-use super::json_value::shortened;
+use crate::excerpt::shortened;
 
 /// At most so many names are listed; the rest are counted.
 const NAMED: usize = 6;

@@ -95,7 +95,7 @@ pub(super) fn scripts() -> impl Iterator<Item = String> {
 /// The same of files of text, which else are read as EDN or JSON.
 fn other_text(first: &str) -> Option<&'static str> {
     let begin = first.trim_start_matches('\u{feff}').trim_start();
-    let names: Vec<&str> = super::detect::members(begin).into_iter().map(|(name, _)| name).collect();
+    let names: Vec<&str> = super::json_scan::members(begin).into_iter().map(|(name, _)| name).collect();
     if begin.starts_with("{:") && begin.contains(":valid?") && !begin.contains(":type") {
         Some("the results file of a Jepsen test; check the history.edn in the same directory")
     } else if names.starts_with(&["what", "netsplit"]) {

@@ -69,7 +69,7 @@ impl Fields {
             "key" => self.key = value,
             "value" => self.value = value,
             "error" => self.error = optional_text(name, value)?,
-            _ => return Err(format!("unknown field `{}`", super::json_value::shortened(name))),
+            _ => return Err(format!("unknown field `{}`", crate::excerpt::shortened(name))),
         }
         Ok(())
     }
@@ -94,7 +94,7 @@ impl Fields {
 
 fn wrong(field: &str, wanted: &str, found: &Value) -> String {
     let found = found.to_string();
-    format!("`{field}` must be {wanted}, found {}", super::json_value::shortened(&found))
+    format!("`{field}` must be {wanted}, found {}", crate::excerpt::shortened(&found))
 }
 
 fn optional_text(field: &str, value: Value) -> Result<Option<Arc<str>>, String> {

@@ -96,9 +96,21 @@ fn is_error_field(name: &Value, value: &Value) -> bool {
     match columns::column(name).map(|(column, _)| column) {
         // A message accompanies successes too.
         Some(Column::Error) if name.eq_ignore_ascii_case("message") => classify(value) == Response::Error,
-        Some(Column::Error) => !super::rows::is_no_error(value),
+        Some(Column::Error) => !is_no_error(value),
         Some(Column::Ending(ending)) => is_failure(ending),
         Some(Column::Kind) => *value != Value::Int(0) && is_failure(Ending::Status),
+        _ => false,
+    }
+}
+
+/// Whether a column of errors says that there was none.
+pub(super) fn is_no_error(error: &Value) -> bool {
+    match error {
+        Value::Bool(false) | Value::Int(0) => true,
+        Value::Text(text) => {
+            let none = ["", "-", "0", "false", "no", "none", "nil", "null", "<nil>", "ok", "success"];
+            none.contains(&text.to_ascii_lowercase().as_str())
+        }
         _ => false,
     }
 }

@@ -5,9 +5,11 @@ use super::answers;
 use super::columns::{self, Column, Ending};
 use super::cursor::Shared;
 use super::endings::Ended;
-use super::json_value::shortened;
+use super::fields::Fields;
 use super::responses::{self, Response};
-use super::third_party::{Fields, Importer, shown};
+use super::steps::StepRow;
+use super::third_party::Importer;
+use crate::excerpt::{shortened, shown};
 use crate::{Kind, Value};
 
 /// The cells of one row, or the members of one object.
@@ -69,7 +71,7 @@ impl Row {
             let key = std::mem::take(&mut self.fields.key);
             self.fields.key = if key.is_nil() { store } else { Value::list([store, key]) };
         }
-        if is_no_error(&self.fields.error) {
+        if responses::is_no_error(&self.fields.error) {
             self.fields.error = Value::Nil;
         }
         // who writes numbers of processes as text writes all so
@@ -80,7 +82,7 @@ impl Row {
         }
         let is_step = !self.txn.is_nil() && self.fields.f.as_text() != Some("txn");
         if is_step && self.fields.kind.as_text().and_then(columns::kind) == Some(Kind::Invoke) {
-            importer.begin_alone((self.fields.process.clone(), self.txn.clone()))?;
+            importer.steps.begin_alone((self.fields.process.clone(), self.txn.clone()))?;
         }
         let is_event = self.start.is_nil() && self.fields.kind.as_text().and_then(columns::kind).is_some();
         if is_step && is_event {
@@ -88,12 +90,47 @@ impl Row {
         }
         if is_step && !is_event {
             let (txn, ended) = (std::mem::take(&mut self.txn), self.ended(importer, line, shared)?);
-            importer.add_step(txn, self, ended, line, shared)
+            let Row { fields, start, end, result, .. } = self;
+            let row = StepRow { fields, start, end, result, ending: ended, line };
+            importer.steps.add_step(txn, row, &mut importer.clock, shared)
         } else if self.start.is_nil() && self.end.is_nil() {
             self.event(line, importer, shared)
         } else {
             self.whole(line, importer, shared)
         }
+    }
+
+    /// Completes the times: of an operation that began or ended then and took so long.
+    fn complete_times(&mut self, importer: &mut Importer, shared: &mut Shared) -> Result<(), String> {
+        let lasted = std::mem::take(&mut self.lasted);
+        if lasted.is_nil() {
+            return Ok(());
+        }
+        // events and steps of transactions need no more than their order
+        let is_event = self.fields.kind.as_text().and_then(columns::kind).is_some() || !self.txn.is_nil();
+        let begins = match (self.start.is_nil(), self.end.is_nil()) {
+            (true, true) if !is_event => {
+                return Err(if self.fields.time.is_nil() {
+                    format!("the row has a `{}`, but neither `start` nor `end`", importer.lengths.name)
+                } else {
+                    "the time could be either the start or the end of the operation; rename the column to \
+                     `start` or `end`"
+                        .to_owned()
+                });
+            }
+            (false, true) => true,
+            (true, false) => false,
+            _ => {
+                shared.left_out.note(&importer.lengths.name);
+                return Ok(());
+            }
+        };
+        let known = std::mem::take(if begins { &mut self.start } else { &mut self.end });
+        let passed = importer.lengths.passed(&mut importer.clock, &known, &lasted)?;
+        let passed = if begins { passed } else { format!("-{passed}") };
+        let other = Value::list([known.clone(), Value::text(passed)]);
+        (self.start, self.end) = if begins { (known, other) } else { (other, known) };
+        Ok(())
     }
 
     /// Takes out of an object what was asked, and out of another what was answered, as Porcupine's operations have it.
@@ -253,17 +290,5 @@ impl Row {
             ..Fields::default()
         };
         importer.push_whole((invocation, completion), line, shared)
-    }
-}
-
-/// Whether a column of errors says that there was none.
-pub(super) fn is_no_error(error: &Value) -> bool {
-    match error {
-        Value::Bool(false) | Value::Int(0) => true,
-        Value::Text(text) => {
-            let none = ["", "-", "0", "false", "no", "none", "nil", "null", "<nil>", "ok", "success"];
-            none.contains(&text.to_ascii_lowercase().as_str())
-        }
-        _ => false,
     }
 }

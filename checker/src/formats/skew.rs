@@ -25,7 +25,7 @@ pub(super) fn remark(events: &[Event]) -> Option<String> {
     Some(format!(
         "{} was read {} before its write started. The reader's clock{} is at least that far behind the \
          writer's clock{}, so other operations may be in the wrong order too",
-        super::json_value::shortened(&read.value.to_string()),
+        crate::excerpt::shortened(&read.value.to_string()),
         in_words(gap),
         machine(read),
         machine(write),

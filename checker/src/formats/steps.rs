@@ -5,8 +5,9 @@ use std::collections::BTreeMap;
 
 use super::cursor::Shared;
 use super::endings::Ended;
-use super::rows::Row;
-use super::third_party::{Fields, Importer, shown};
+use super::fields::Fields;
+use super::times::Clock;
+use crate::excerpt::shown;
 use crate::{Kind, Value};
 
 /// One transaction as far as it was read.
@@ -33,6 +34,27 @@ pub(super) struct Steps {
     all: Vec<Transaction>,
 }
 
+/// A row that describes one step of a transaction.
+pub(super) struct StepRow {
+    pub(super) fields: Fields,
+    pub(super) start: Value,
+    pub(super) end: Value,
+    pub(super) result: Value,
+    /// The outcome that the row states, if any.
+    pub(super) ending: Option<Ended>,
+    pub(super) line: u64,
+}
+
+/// All steps of a transaction, merged into one operation.
+pub(super) struct MergedTransaction {
+    /// The line of the transaction's first row.
+    pub(super) line: u64,
+    pub(super) invocation: Fields,
+    pub(super) completion: Fields,
+    /// Whether the transaction completed. This is always true in a file without times.
+    pub(super) is_over: bool,
+}
+
 /// What a row does in its transaction.
 enum Step {
     Read,
@@ -53,10 +75,10 @@ fn step(f: &str) -> Option<Step> {
     })
 }
 
-impl Importer {
+impl Steps {
     /// Notes that an event begins the only step of a transaction of a process: events of several steps tell not how they are one.
     pub(super) fn begin_alone(&mut self, txn: (Value, Value)) -> Result<(), String> {
-        let is_new = self.steps.numbers.insert(txn, 0).is_none();
+        let is_new = self.numbers.insert(txn, 0).is_none();
         let how =
             "several events have the same `txn`; write one row per step, with `start` and `end` instead of `type`";
         is_new.then_some(()).ok_or_else(|| how.to_owned())
@@ -66,21 +88,20 @@ impl Importer {
     pub(super) fn add_step(
         &mut self,
         txn: Value,
-        row: Row,
-        ending: Option<Ended>,
-        line: u64,
+        row: StepRow,
+        clock: &mut Clock,
         shared: &mut Shared,
     ) -> Result<(), String> {
-        let Row { fields, start, end, result, .. } = row;
+        let StepRow { fields, start, end, result, ending, line } = row;
         let f = fields.f.as_text().unwrap_or_default();
         let known = step(f)
             .ok_or_else(|| format!("a transaction step must be a read, write or append, found {}", shown(&fields.f)))?;
-        let (begun, ended) = (self.clock.nanoseconds(&start), self.clock.nanoseconds(&end));
+        let (begun, ended) = (clock.nanoseconds(&start), clock.nanoseconds(&end));
         shared.spend(size_of::<Transaction>())?;
-        let next = self.steps.all.len();
-        let at = *self.steps.numbers.entry((fields.process.clone(), txn)).or_insert(next);
+        let next = self.all.len();
+        let at = *self.numbers.entry((fields.process.clone(), txn)).or_insert(next);
         if at == next {
-            self.steps.all.push(Transaction {
+            self.all.push(Transaction {
                 line,
                 process: fields.process,
                 node: fields.node,
@@ -92,7 +113,7 @@ impl Importer {
                 steps: Vec::new(),
             });
         }
-        let transaction = &mut self.steps.all[at];
+        let transaction = &mut self.all[at];
         if begun < transaction.begun {
             (transaction.begun, transaction.start) = (begun, start);
         }
@@ -117,12 +138,20 @@ impl Importer {
         Ok(())
     }
 
-    /// Appends the transactions that rows made. Without any times only the order of each process counts.
-    pub(super) fn end_steps(&mut self, shared: &mut Shared) -> Result<(), (u64, String)> {
-        let all = std::mem::take(&mut self.steps).all;
-        let are_timed = all.iter().any(|transaction| !transaction.start.is_nil());
-        shared.real_time &= are_timed || all.is_empty();
-        for transaction in all {
+    /// Returns whether no row has started a transaction.
+    pub(super) fn is_empty(&self) -> bool {
+        self.all.is_empty()
+    }
+
+    /// Returns whether any transaction has a start time.
+    pub(super) fn are_timed(&self) -> bool {
+        self.all.iter().any(|transaction| !transaction.start.is_nil())
+    }
+
+    /// Returns one operation for each transaction, in the order of their first rows.
+    pub(super) fn merge(self) -> impl Iterator<Item = MergedTransaction> {
+        let are_timed = self.are_timed();
+        self.all.into_iter().map(move |transaction| {
             let line = transaction.line;
             let (asked, answered): (Vec<Value>, Vec<Value>) =
                 transaction.steps.into_iter().map(|[a, b]| (a, b)).unzip();
@@ -141,13 +170,7 @@ impl Importer {
             let end = if kind == Kind::Ok { answered } else { asked.clone() };
             let invocation = fields(Kind::Invoke, asked, transaction.start.clone());
             let completion = fields(kind, end, transaction.end.clone());
-            let pushed = if are_timed {
-                self.push_whole((invocation, is_over.then_some(completion)), line, shared)
-            } else {
-                self.push(invocation, line, shared).and_then(|()| self.push(completion, line, shared))
-            };
-            pushed.map_err(|reason| (line, reason))?;
-        }
-        Ok(())
+            MergedTransaction { line, invocation, completion, is_over }
+        })
     }
 }

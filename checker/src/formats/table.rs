@@ -4,12 +4,13 @@ use super::FormatError;
 use super::columns::{Column, Ending, column};
 use super::cursor::{Cursor, Problem, Shared};
 use super::input::Input;
-use super::json_value::{only_value, shortened};
+use super::json_value::only_value;
 use super::records::{Record, Records};
 use super::rows::Row;
 use super::spreadsheet::Digits;
 use super::third_party::Importer;
 use super::{edn_value, jsonl};
+use crate::excerpt::shortened;
 use crate::{History, Value};
 
 /// What stands between cells, the commonest first.

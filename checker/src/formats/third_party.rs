@@ -10,51 +10,14 @@ use super::columns::Column;
 use super::cursor::Shared;
 use super::durations::Lengths;
 use super::endings::Results;
-use super::json_value::shortened;
+use super::fields::Fields;
 use super::order::{self, Doubt, Lines};
 use super::own::whole;
-use super::steps::Steps;
+use super::steps::{MergedTransaction, Steps};
 use super::times::Clock;
 use super::{answers, clients, columns, own};
+use crate::excerpt::shown;
 use crate::{Actor, Event, History, Kind, Value};
-
-/// The fields of one operation that mean something to us.
-#[derive(Default)]
-pub(super) struct Fields {
-    pub(super) kind: Value,
-    pub(super) process: Value,
-    pub(super) f: Value,
-    pub(super) key: Value,
-    pub(super) node: Value,
-    pub(super) value: Value,
-    pub(super) error: Value,
-    pub(super) time: Value,
-    pub(super) index: Value,
-    /// Whether Maelstrom marks it as an operation of the last phase.
-    pub(super) is_final: Value,
-    /// What Jepsen notes of a consumer of logs: maps whose `keys` were given to it or taken from it meanwhile.
-    pub(super) rebalances: Value,
-}
-
-impl Fields {
-    /// The field of that name; the others (`exception`, `latency`, …) are decoration.
-    pub(super) fn field(&mut self, name: &str) -> Option<&mut Value> {
-        match name {
-            "type" => Some(&mut self.kind),
-            "process" => Some(&mut self.process),
-            "f" => Some(&mut self.f),
-            "key" => Some(&mut self.key),
-            "node" => Some(&mut self.node),
-            "value" => Some(&mut self.value),
-            "error" => Some(&mut self.error),
-            "time" => Some(&mut self.time),
-            "index" => Some(&mut self.index),
-            "final?" => Some(&mut self.is_final),
-            "rebalance-log" => Some(&mut self.rebalances),
-            _ => None,
-        }
-    }
-}
 
 /// The events of a file so far.
 #[derive(Default)]
@@ -255,6 +218,22 @@ impl Importer {
         Ok((History { events: self.events }, self.warnings))
     }
 
+    /// Appends the transactions that rows made. Without any times only the order of each process counts.
+    fn end_steps(&mut self, shared: &mut Shared) -> Result<(), (u64, String)> {
+        let steps = std::mem::take(&mut self.steps);
+        let are_timed = steps.are_timed();
+        shared.real_time &= are_timed || steps.is_empty();
+        for MergedTransaction { line, invocation, completion, is_over } in steps.merge() {
+            let pushed = if are_timed {
+                self.push_whole((invocation, is_over.then_some(completion)), line, shared)
+            } else {
+                self.push(invocation, line, shared).and_then(|()| self.push(completion, line, shared))
+            };
+            pushed.map_err(|reason| (line, reason))?;
+        }
+        Ok(())
+    }
+
     /// Puts the events in the order of their times, or else of their indices, if the file's own can't be the real one.
     fn settle_order(&mut self, shared: &mut Shared) -> Result<(), FormatError> {
         let time = |event: &Event| event.time.as_nanos();
@@ -368,13 +347,6 @@ fn with_rebalances(value: Value, rebalances: &Value) -> Value {
     }
     let step = Value::list([Value::text("rebalance")].into_iter().chain(keys));
     Value::list(steps.iter().cloned().chain([step]))
-}
-
-pub(super) fn shown(value: &Value) -> String {
-    match value {
-        Value::Nil => "nothing".to_owned(),
-        value => shortened(&value.to_string()),
-    }
 }
 
 /// A name or an error in words.

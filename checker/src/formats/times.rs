@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use super::decimal::decimal;
 use crate::Value;
 
 /// Reads the times of one file. A list of a time and text is that time and what has passed since, or with a minus until then. Of numbers without a unit nobody knows before the last one which they are in: until then they
@@ -65,7 +66,7 @@ impl Clock {
 
     /// Learns the unit of all numbers from this one, if nobody has said it. Whole numbers that count from no date tell none.
     pub(super) fn knows_unit_of(&mut self, time: &Value) -> bool {
-        let text = super::durations::number(time);
+        let text = super::decimal::number(time);
         let whole = text.as_deref().and_then(|text| decimal(text, 0)).unwrap_or_default();
         let is_in_century =
             |power: &i32| (1_200_000_000..4_000_000_000).contains(&(whole / 10_i128.pow(9 - power.unsigned_abs())));
@@ -136,17 +137,6 @@ impl Clock {
         let since_1970 = [1, 1_000, 1_000_000].into_iter().find(is_since_1970);
         since_1970.unwrap_or(if self.has_fraction { 1 } else { SECOND })
     }
-}
-
-/// The decimal number `text` times ten to the `power`, without what is behind the point then.
-pub(super) fn decimal(text: &str, power: i32) -> Option<i128> {
-    let (mantissa, exponent) = text.split_once(['e', 'E']).unwrap_or((text, "0"));
-    let (whole, fraction) = mantissa.split_once('.').unwrap_or((mantissa, ""));
-    let digits: i128 = format!("{whole}{fraction}").parse().ok()?;
-    let exponent: i32 = exponent.parse().ok()?;
-    let shift = exponent.checked_add(power)?.checked_sub(i32::try_from(fraction.len()).ok()?)?;
-    let factor = 10_i128.checked_pow(shift.unsigned_abs());
-    if shift < 0 { Some(digits / factor.unwrap_or(i128::MAX)) } else { digits.checked_mul(factor?) }
 }
 
 /// The whole number that `text` stands for, also where a spreadsheet wrote it with a point or an exponent.

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use crate::formats::shortened;
+use crate::excerpt::shortened;
 use crate::{Actor, Event, History, Kind, Value};
 
 /// One thing that is wrong, and where.

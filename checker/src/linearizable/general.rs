@@ -8,7 +8,7 @@
 
 use hashbrown::HashMap;
 
-use super::pair::small;
+use super::index::small;
 use super::seen::{Remembered, Seen, States};
 use crate::Cause;
 use crate::hash::BuildWordHasher;

@@ -13,8 +13,10 @@ mod evidence;
 mod general;
 mod grown_set;
 mod heights;
+mod index;
 mod near_linear;
 mod number;
+mod objects;
 mod pair;
 mod pool;
 #[cfg(feature = "porcupine")]
@@ -25,6 +27,7 @@ mod random_models_tests;
 mod random_stacks_tests;
 #[cfg(test)]
 mod random_tests;
+mod register_steps;
 mod seen;
 mod split;
 mod unique_queue;
@@ -165,7 +168,9 @@ impl<S: Specification<Model: 'static>> Linearizable<S> {
         {
             return Ok(Judged { verdict: Verdict::Unknown(cause), tested: true });
         }
-        let Some(numbered) = number::steps(&self.specification, part)? else { return self.general(part, budget) };
+        let Some(numbered) = register_steps::steps(&self.specification, part)? else {
+            return self.general(part, budget);
+        };
         let tested = numbered.tested;
         match near_linear::decide(&numbered.steps, numbered.values) {
             Zones::NotUnique => self.general(part, budget),

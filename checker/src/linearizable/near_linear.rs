@@ -9,7 +9,7 @@
 //! Clusters with f < s are *forward*: two that overlap conflict. A backward one conflicts with a forward one that it is
 //! strictly inside of; two backward ones never conflict. So one sort decides.
 
-use super::pair::small;
+use super::index::small;
 
 /// The return of a call that never returned.
 pub(crate) const NO_RETURN: u32 = u32::MAX;

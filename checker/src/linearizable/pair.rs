@@ -1,9 +1,10 @@
 //! Invocations and completions paired in one pass over a history, for most of the time goes into fetching its events:
 //! what the checks need of an event is taken while it is at hand.
 
+use super::index::small;
 use super::near_linear::NONE;
 use super::number::{LEFT, Numbers};
-use super::split::Objects;
+use super::objects::Objects;
 use crate::history::{Events, NEVER, Open, Places, Span, Unpaired};
 use crate::limits::Budget;
 use crate::models::Specification;
@@ -146,10 +147,6 @@ fn pairs<S: Specification>(
         }
     }
     Ok(Paired { pairs, objects: Objects::default(), numbers, failed })
-}
-
-pub(crate) fn small(n: usize) -> u32 {
-    u32::try_from(n).expect("a history in memory has fewer than 2^32 events")
 }
 
 #[cfg(test)]

@@ -1,0 +1,92 @@
+//! Finds the members of a JSON object without parsing their values.
+
+use super::FormatError;
+use super::input::{Input, Syntax};
+
+/// Under these names a history stands inside another object.
+pub(super) const HISTORIES: [&str; 5] = ["history", "operations", "ops", "events", "entries"];
+
+/// The names in the first object of `text`, as far as it is there, each with the first byte of its value.
+pub(super) fn members(text: &str) -> Vec<(&str, u8)> {
+    let bytes = text.as_bytes();
+    let (mut members, mut depth, mut at) = (Vec::new(), 0_u64, 0);
+    while let Some(byte) = bytes.get(at) {
+        at += 1;
+        match byte {
+            b'{' | b'[' => depth += 1,
+            b'}' | b']' if depth <= 1 => break,
+            b'}' | b']' => depth -= 1,
+            b'"' => {
+                let begin = at;
+                while !matches!(bytes.get(at), None | Some(b'"')) {
+                    at += 1 + usize::from(bytes[at] == b'\\');
+                }
+                let name = text.get(begin..at).unwrap_or_default();
+                at += 1;
+                let rest = text.get(at..).unwrap_or_default().trim_start();
+                if let (1, Some(value)) = (depth, rest.strip_prefix(':')) {
+                    members.push((name, value.trim_start().as_bytes().first().copied().unwrap_or(0)));
+                }
+            }
+            _ => {}
+        }
+    }
+    members
+}
+
+/// Takes an object's members up to an array under one of `names` and its bracket, and gives its name.
+pub(super) fn find_array(input: &mut Input<'_>, names: &[&'static str]) -> Result<&'static str, FormatError> {
+    let mut name = Vec::new();
+    loop {
+        match input.next_token(Syntax::Json)? {
+            Some(b'"') => take_string(input, &mut name)?,
+            Some(b',') => continue,
+            _ => return fail(input, "expected an object with a `history` array of operations"),
+        }
+        if input.next_token(Syntax::Json)? != Some(b':') {
+            return fail(input, "expected `:`");
+        }
+        let first = input.next_token(Syntax::Json)?;
+        let found = names.iter().copied().find(|known| known.as_bytes() == name.to_ascii_lowercase());
+        if let (Some(b'['), Some(found)) = (first, found) {
+            return Ok(found);
+        }
+        skip_value(input, first, &mut name)?;
+    }
+}
+
+/// Takes the rest of a string, whose first quote was taken. Space inside is left out, which no name that is looked for has.
+fn take_string(input: &mut Input<'_>, text: &mut Vec<u8>) -> Result<(), FormatError> {
+    text.clear();
+    loop {
+        match input.next_token(Syntax::Json)? {
+            Some(b'"') => return Ok(()),
+            Some(b'\\') => drop(input.next_token(Syntax::Json)?),
+            Some(byte) if text.len() < 64 => text.push(byte),
+            Some(_) => {}
+            None => return fail(input, "the file ends inside a string"),
+        }
+    }
+}
+
+/// Takes a value that begins with `first`, without looking at it.
+fn skip_value(input: &mut Input<'_>, first: Option<u8>, scratch: &mut Vec<u8>) -> Result<(), FormatError> {
+    let mut depth = 0_u64;
+    let mut token = first;
+    loop {
+        match token {
+            Some(b'"') => take_string(input, scratch)?,
+            Some(b'{' | b'[') => depth += 1,
+            Some(b'}' | b']') if depth > 0 => depth -= 1,
+            Some(b',') if depth == 0 => return Ok(()),
+            Some(b'}') | None => return fail(input, "the object has no `history` array of operations"),
+            Some(_) => {}
+        }
+        token = input.next_token(Syntax::Json)?;
+    }
+}
+
+/// Returns an error at the current line.
+pub(super) fn fail<T>(input: &Input<'_>, reason: &str) -> Result<T, FormatError> {
+    Err(FormatError { line: input.line, reason: reason.to_owned() })
+}
