@@ -3,6 +3,8 @@
 use serde::{Deserialize, Serialize};
 
 use crate::CLIENTS;
+use crate::class::FaultClass;
+use crate::family::Family;
 use crate::target::Target;
 
 // the path of earlier versions
@@ -222,28 +224,53 @@ macro_rules! hosts_of {
 impl Fault {
     /// The family it belongs to, as findings and claims name it.
     pub fn family(&self) -> &'static str {
+        self.typed_family().name()
+    }
+
+    /// Returns the family of the fault.
+    fn typed_family(&self) -> Family {
         match self {
-            Fault::Cut { .. } | Fault::CutLinks { .. } | Fault::Isolate { .. } => "partition",
-            Fault::OneWay { .. } => "one-way",
-            Fault::Flap { .. } => "flapping",
-            Fault::Crash { .. } => "crash",
-            Fault::PowerLoss { .. } => "power-loss",
-            Fault::Amnesia { .. } => "amnesia",
-            Fault::Pause { .. } => "pause",
-            Fault::Interleave { .. } => "interleave",
-            Fault::Skew { .. } => "skew",
-            Fault::Slow { .. } | Fault::Throttle { .. } => "slow",
-            Fault::Weather { mishap: MessageFault::Loss, .. } => "loss",
-            Fault::Weather { mishap: MessageFault::Duplication, .. } => "duplication",
+            Fault::Cut { .. } | Fault::CutLinks { .. } | Fault::Isolate { .. } => Family::Partition,
+            Fault::OneWay { .. } => Family::OneWay,
+            Fault::Flap { .. } => Family::Flapping,
+            Fault::Crash { .. } => Family::Crash,
+            Fault::PowerLoss { .. } => Family::PowerLoss,
+            Fault::Amnesia { .. } => Family::Amnesia,
+            Fault::Pause { .. } => Family::Pause,
+            Fault::Interleave { .. } => Family::Interleave,
+            Fault::Skew { .. } => Family::Skew,
+            Fault::Slow { .. } | Fault::Throttle { .. } => Family::Slow,
+            Fault::Weather { mishap: MessageFault::Loss, .. } => Family::Loss,
+            Fault::Weather { mishap: MessageFault::Duplication, .. } => Family::Duplication,
             Fault::Weather { mishap: MessageFault::Reordering | MessageFault::Delay | MessageFault::Echo, .. } => {
-                "reordering"
+                Family::Reordering
             }
-            Fault::Weather { mishap: MessageFault::Corruption, .. } => "corruption",
-            Fault::Disk { trouble: DiskTrouble::Full, .. } => "disk-full",
-            Fault::Disk { trouble: DiskTrouble::SyncFails, .. } => "failed-sync",
-            Fault::Disk { trouble: DiskTrouble::SyncLies, .. } => "lying-sync",
-            Fault::Disk { trouble: DiskTrouble::Slow(_), .. } => "slow-disk",
-            Fault::FlipBit { .. } => "bit-flip",
+            Fault::Weather { mishap: MessageFault::Corruption, .. } => Family::Corruption,
+            Fault::Disk { trouble: DiskTrouble::Full, .. } => Family::DiskFull,
+            Fault::Disk { trouble: DiskTrouble::SyncFails, .. } => Family::FailedSync,
+            Fault::Disk { trouble: DiskTrouble::SyncLies, .. } => Family::LyingSync,
+            Fault::Disk { trouble: DiskTrouble::Slow(_), .. } => Family::SlowDisk,
+            Fault::FlipBit { .. } => Family::BitFlip,
+        }
+    }
+
+    /// Returns the class of the fault.
+    #[doc(hidden)]
+    pub fn class(&self) -> FaultClass {
+        match self {
+            Fault::Cut { .. }
+            | Fault::CutLinks { .. }
+            | Fault::Isolate { .. }
+            | Fault::OneWay { .. }
+            | Fault::Flap { .. } => FaultClass::Partition,
+            Fault::Slow { .. } => FaultClass::Latency,
+            Fault::Weather { .. } | Fault::Throttle { .. } => FaultClass::Messages,
+            Fault::Crash { .. } | Fault::FlipBit { .. } => FaultClass::Kill,
+            Fault::PowerLoss { .. } | Fault::Amnesia { .. } => FaultClass::PowerOff,
+            Fault::Pause { .. } => FaultClass::Pause,
+            Fault::Interleave { .. } => FaultClass::ThreadOrder,
+            Fault::Skew { .. } => FaultClass::Clock,
+            Fault::Disk { .. } => FaultClass::Disk,
         }
     }
 
@@ -316,18 +343,29 @@ impl Fault {
             }
             Fault::CutLinks { links, .. } => links.is_empty(),
             Fault::OneWay { from, to } => from.is_empty() || to.is_empty(),
-            _ => self.targets().is_empty(),
+            Fault::Isolate { .. }
+            | Fault::Crash { .. }
+            | Fault::PowerLoss { .. }
+            | Fault::Amnesia { .. }
+            | Fault::Pause { .. }
+            | Fault::Interleave { .. }
+            | Fault::Skew { .. }
+            | Fault::Slow { .. }
+            | Fault::Weather { .. }
+            | Fault::Throttle { .. }
+            | Fault::Disk { .. }
+            | Fault::FlipBit { .. } => self.targets().is_empty(),
         }
     }
 
     /// Whether processes are down while it lasts.
     pub fn stops_processes(&self) -> bool {
-        matches!(self, Fault::Crash { .. } | Fault::PowerLoss { .. } | Fault::Amnesia { .. } | Fault::FlipBit { .. })
+        self.class().stops_processes()
     }
 
     /// Whether it hits messages one by one.
     pub fn hits_messages(&self) -> bool {
-        matches!(self, Fault::Weather { .. } | Fault::Throttle { .. })
+        self.class() == FaultClass::Messages
     }
 
     /// The earlier name of [`Fault::hits_messages`].
@@ -345,7 +383,17 @@ impl Fault {
             | Fault::Flap { kind, .. } => Some(*kind),
             // A held message can only be held in both directions.
             Fault::OneWay { .. } => Some(CutKind::Drop),
-            _ => None,
+            Fault::Crash { .. }
+            | Fault::PowerLoss { .. }
+            | Fault::Amnesia { .. }
+            | Fault::Pause { .. }
+            | Fault::Interleave { .. }
+            | Fault::Skew { .. }
+            | Fault::Slow { .. }
+            | Fault::Weather { .. }
+            | Fault::Throttle { .. }
+            | Fault::Disk { .. }
+            | Fault::FlipBit { .. } => None,
         }
     }
 
@@ -357,7 +405,21 @@ impl Fault {
                 Some((half_ms, 2 * half_ms))
             }
             Fault::Slow { delay: Delay::Uniform(..) | Delay::Exponential(_), .. } => Some((REDRAWN_MS, REDRAWN_MS)),
-            _ => None,
+            Fault::Skew { clock: Skew::Jump(_) | Skew::Drift(_), .. }
+            | Fault::Slow { delay: Delay::Constant(_), .. }
+            | Fault::Cut { .. }
+            | Fault::CutLinks { .. }
+            | Fault::Isolate { .. }
+            | Fault::OneWay { .. }
+            | Fault::Crash { .. }
+            | Fault::PowerLoss { .. }
+            | Fault::Amnesia { .. }
+            | Fault::Pause { .. }
+            | Fault::Interleave { .. }
+            | Fault::Weather { .. }
+            | Fault::Throttle { .. }
+            | Fault::Disk { .. }
+            | Fault::FlipBit { .. } => None,
         }
     }
 }

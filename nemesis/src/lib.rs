@@ -3,6 +3,7 @@
 //! | part | what it is |
 //! |---|---|
 //! | [`fault`], [`step`] | a [`Fault`], and a [`Step`]: a fault with its time, its length and a stable id |
+//! | `class`, `family` | Groups of faults: by mechanism, and by the name that claims use |
 //! | [`target`] | whom a fault hits |
 //! | `display`, `limits` | a fault as a person reads it, and what it may not be |
 //! | `episodes` | faults one after another, with healthy times between them |
@@ -17,22 +18,35 @@
 //! | [`swarm`] | another mix of families for each seed |
 //! | [`inject`] | begins and ends the steps of a schedule in a running simulation |
 //!
-//! A new family is a variant of [`Fault`], what it means in [`inject`], a file that draws it, and a line in the harness's
-//! registry. **Architecture invariant:** the nemesis never looks at a node's state but for what the node publishes on its
+//! The manual page "Extending netsplit" lists the steps to add a kind of fault.
+//!
+//! **Architecture invariant:** the nemesis never looks at a node's state but for what the node publishes on its
 //! `InvariantMonitor`, and every step ends by its own heal.
 
+// Modules that handle faults may not use wildcard arms, so a new kind of fault is a compile error in each `match`.
+#[deny(clippy::wildcard_enum_match_arm)]
+#[doc(hidden)]
+pub mod class;
 pub mod crash;
 pub mod depose;
 pub mod disk;
+#[deny(clippy::wildcard_enum_match_arm)]
 mod display;
 mod episodes;
+#[deny(clippy::wildcard_enum_match_arm)]
+#[doc(hidden)]
+pub mod family;
+#[deny(clippy::wildcard_enum_match_arm)]
 pub mod fault;
 pub mod flapping;
+#[deny(clippy::wildcard_enum_match_arm)]
 pub mod inject;
 pub mod interleave;
 pub mod leader;
 pub mod lengths;
+#[deny(clippy::wildcard_enum_match_arm)]
 mod limits;
+#[deny(clippy::wildcard_enum_match_arm)]
 pub mod lone_host;
 pub mod lull;
 pub mod message_faults;

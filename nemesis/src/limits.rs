@@ -18,7 +18,7 @@ impl Fault {
     }
 
     fn flaw_of_hosts(&self, cluster: &Cluster) -> Option<String> {
-        let network_only = self.hits_messages() || matches!(self, Fault::Slow { .. }) || self.cut_kind().is_some();
+        let network_only = self.class().is_network_only();
         let known = if network_only { cluster.everyone() } else { cluster.hosts() };
         let groups = self.groups();
         let named = groups.iter().flatten().chain(self.targets().iter().filter_map(|target| match target {
@@ -45,7 +45,21 @@ impl Fault {
                     .map(|host| format!("names the unknown host `{}`", host.escape_debug()))
                     .or_else(|| (a == b).then(|| format!("partitions `{a}` from itself")))
             }),
-            _ => None,
+            Fault::Cut { .. }
+            | Fault::Isolate { .. }
+            | Fault::OneWay { .. }
+            | Fault::Flap { .. }
+            | Fault::Crash { .. }
+            | Fault::PowerLoss { .. }
+            | Fault::Amnesia { .. }
+            | Fault::Pause { .. }
+            | Fault::Interleave { .. }
+            | Fault::Skew { .. }
+            | Fault::Slow { .. }
+            | Fault::Weather { .. }
+            | Fault::Throttle { .. }
+            | Fault::Disk { .. }
+            | Fault::FlipBit { .. } => None,
         }
     }
 
@@ -54,7 +68,19 @@ impl Fault {
         match self {
             Fault::Cut { sides, .. } | Fault::Flap { sides, .. } => sides.clone(),
             Fault::OneWay { from, to } => vec![from.clone(), to.clone()],
-            _ => Vec::new(),
+            Fault::CutLinks { .. }
+            | Fault::Isolate { .. }
+            | Fault::Crash { .. }
+            | Fault::PowerLoss { .. }
+            | Fault::Amnesia { .. }
+            | Fault::Pause { .. }
+            | Fault::Interleave { .. }
+            | Fault::Skew { .. }
+            | Fault::Slow { .. }
+            | Fault::Weather { .. }
+            | Fault::Throttle { .. }
+            | Fault::Disk { .. }
+            | Fault::FlipBit { .. } => Vec::new(),
         }
     }
 
@@ -82,7 +108,16 @@ impl Fault {
             Fault::Throttle { bytes_per_s, .. } => ("`bytes_per_s`", u64::from(*bytes_per_s), 10, u64::from(u32::MAX)),
             Fault::PowerLoss { torn_permille, .. } => ("`torn_permille`", u64::from(*torn_permille), 0, 1000),
             Fault::FlipBit { at_permille, .. } => ("`at_permille`", u64::from(*at_permille), 0, 999),
-            _ => return None,
+            Fault::Disk { trouble: DiskTrouble::Full | DiskTrouble::SyncFails | DiskTrouble::SyncLies, .. }
+            | Fault::Cut { .. }
+            | Fault::CutLinks { .. }
+            | Fault::Isolate { .. }
+            | Fault::OneWay { .. }
+            | Fault::Flap { .. }
+            | Fault::Crash { .. }
+            | Fault::Amnesia { .. }
+            | Fault::Pause { .. }
+            | Fault::Interleave { .. } => return None,
         };
         let fits = (least..=most).contains(&value);
         (!fits).then(|| format!("sets {what} to {value}; it must be between {least} and {most}"))

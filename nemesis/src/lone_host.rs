@@ -26,7 +26,17 @@ fn between_clients_and(host: &str, fault: &Fault) -> Option<Fault> {
         }
         Fault::OneWay { from, .. } if *from == host => Fault::OneWay { from: host, to: clients },
         Fault::OneWay { .. } => Fault::OneWay { from: clients, to: host },
-        _ => return None,
+        Fault::Crash { .. }
+        | Fault::PowerLoss { .. }
+        | Fault::Amnesia { .. }
+        | Fault::Pause { .. }
+        | Fault::Interleave { .. }
+        | Fault::Skew { .. }
+        | Fault::Slow { .. }
+        | Fault::Weather { .. }
+        | Fault::Throttle { .. }
+        | Fault::Disk { .. }
+        | Fault::FlipBit { .. } => return None,
     })
 }
 

@@ -2,12 +2,36 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use netsplit_nemesis::family::Family;
+
 use super::ProgramCluster;
 use super::node_program::NodeProgram;
 
-/// The fault families that need the engine, which turns clocks and knows what is synced.
-const NEEDS_THE_ENGINE: &[&str] =
-    &["power-loss", "skew", "disk-full", "failed-sync", "lying-sync", "slow-disk", "bit-flip", "interleave"];
+/// Returns whether a fault family needs the engine, which controls clocks and tracks unsynced writes.
+#[deny(clippy::wildcard_enum_match_arm)]
+fn needs_engine(family: Family) -> bool {
+    match family {
+        Family::PowerLoss
+        | Family::Skew
+        | Family::DiskFull
+        | Family::FailedSync
+        | Family::LyingSync
+        | Family::SlowDisk
+        | Family::BitFlip
+        | Family::Interleave => true,
+        Family::Partition
+        | Family::OneWay
+        | Family::Flapping
+        | Family::Crash
+        | Family::Amnesia
+        | Family::Pause
+        | Family::Slow
+        | Family::Loss
+        | Family::Duplication
+        | Family::Reordering
+        | Family::Corruption => false,
+    }
+}
 
 /// Why a run can't be had again.
 pub(crate) const NO_REPLAY: &str =
@@ -16,7 +40,7 @@ pub(crate) const NO_REPLAY: &str =
 impl ProgramCluster {
     /// Whether faults of this family can be done to its nodes.
     pub(crate) fn can_have(&self, family: &str) -> bool {
-        !self.real_time || !NEEDS_THE_ENGINE.contains(&family)
+        !self.real_time || !Family::from_name(family).is_some_and(needs_engine)
     }
 
     /// The ports on which its nodes may reach one another: every number of their texts that can be one.

@@ -21,10 +21,7 @@ struct Disturbance {
 
 impl Disturbance {
     fn ends_processes(&self) -> bool {
-        matches!(
-            self.fault,
-            None | Some(Fault::Crash { .. } | Fault::PowerLoss { .. } | Fault::Amnesia { .. } | Fault::FlipBit { .. })
-        )
+        self.fault.as_ref().is_none_or(Fault::stops_processes)
     }
 }
 
@@ -63,13 +60,28 @@ impl Disturbances {
     }
 
     /// Whether `host` may have met with failed or damaged storage by `time`: its own, or that of a peer, which then contradicts it.
+    #[deny(clippy::wildcard_enum_match_arm)]
     pub(super) fn may_distrust_storage(&self, host: &str, time: Duration) -> bool {
         self.0.iter().filter(|one| one.from <= time).any(|one| match &one.fault {
             Some(Fault::Disk { trouble: DiskTrouble::Slow(_), .. } | Fault::PowerLoss { .. }) => {
                 one.hosts.iter().any(|it| it == host)
             }
             Some(Fault::Disk { .. } | Fault::Amnesia { .. } | Fault::FlipBit { .. }) => true,
-            _ => false,
+            None
+            | Some(
+                Fault::Cut { .. }
+                | Fault::CutLinks { .. }
+                | Fault::Isolate { .. }
+                | Fault::OneWay { .. }
+                | Fault::Flap { .. }
+                | Fault::Crash { .. }
+                | Fault::Pause { .. }
+                | Fault::Interleave { .. }
+                | Fault::Skew { .. }
+                | Fault::Slow { .. }
+                | Fault::Weather { .. }
+                | Fault::Throttle { .. },
+            ) => false,
         })
     }
 }

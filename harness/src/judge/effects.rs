@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use netsplit_checker::{Actor, Event, History, Kind};
+use netsplit_nemesis::class::FaultClass;
 use netsplit_nemesis::inject::FaultImpact;
-use netsplit_nemesis::{CLIENTS, Fault, Step};
+use netsplit_nemesis::{CLIENTS, Step};
 use netsplit_systems::net::message_log::{Message, MessageEvent, MessageLog};
 use netsplit_systems::node::REDIS;
 use serde::{Deserialize, Serialize};
@@ -63,13 +64,15 @@ struct Scene<'r> {
 }
 
 impl Scene<'_> {
+    #[deny(clippy::wildcard_enum_match_arm)]
     fn hits(&self) -> BTreeMap<String, u64> {
         let mut hits: BTreeMap<String, u64> =
             self.impact.counts.iter().map(|(what, count)| ((*what).to_owned(), *count)).collect();
         let mut hit = |what: &str, count: u64| *hits.entry(what.to_owned()).or_default() += count;
         let to_struck = |_: &str, to: &str| self.is_struck(to);
-        match &self.step.fault {
-            fault if fault.cut_kind().is_some() => {
+        let fault = &self.step.fault;
+        match fault.class() {
+            FaultClass::Partition => {
                 let blocked = |from: &str, to: &str| fault.blocks(&self.impact.hosts, from, to);
                 hit("messages blocked", self.sent(|_| true, blocked));
                 // Sockets of turmoil's own are not recorded: what is known of them is whom clients asked.
@@ -77,7 +80,7 @@ impl Scene<'_> {
                     hit("operations during the cut", self.asked(|node| self.is_cut(node)));
                 }
             }
-            fault if fault.stops_processes() => {
+            FaultClass::Kill | FaultClass::PowerOff => {
                 let interrupted = self.open();
                 let refused = self.sent(|message| message.what == MessageEvent::Connect, to_struck);
                 hit("operations interrupted", interrupted);
@@ -87,17 +90,17 @@ impl Scene<'_> {
                     hit("processes killed", self.impact.hosts.len() as u64);
                 }
             }
-            Fault::Pause { .. } => {
+            FaultClass::Pause => {
                 hit("operations interrupted", self.open());
                 hit("messages kept waiting", self.sent(|_| true, to_struck));
             }
-            Fault::Slow { .. } => {
+            FaultClass::Latency => {
                 let slow = |from: &str, to: &str| self.is_struck(from) || self.is_struck(to);
                 hit("messages delayed", self.sent(|_| true, slow));
             }
-            Fault::Skew { .. } => hit("operations under a wrong clock", self.overlapping()),
+            FaultClass::Clock => hit("operations under a wrong clock", self.overlapping()),
             // The simulation has counted what these hit.
-            _ => {}
+            FaultClass::Messages | FaultClass::ThreadOrder | FaultClass::Disk => {}
         }
         hits
     }

@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use netsplit_nemesis::class::FaultClass;
 use netsplit_nemesis::{CutKind, Fault, Step};
 
 use super::Plan;
@@ -29,9 +30,7 @@ impl Plan {
 
 /// When the last packet that a fault took is sent again, at the latest.
 fn heard_ms(schedule: &[Step], length_ms: u64) -> u64 {
-    let drops = |fault: &Fault| {
-        fault.cut_kind() == Some(CutKind::Drop) || matches!(fault, Fault::PowerLoss { .. } | Fault::Amnesia { .. })
-    };
+    let drops = |fault: &Fault| fault.cut_kind() == Some(CutKind::Drop) || fault.class() == FaultClass::PowerOff;
     let mut steps: Vec<&Step> = schedule.iter().filter(|step| step.at_ms < length_ms && drops(&step.fault)).collect();
     steps.sort_by_key(|step| step.at_ms);
     let (mut since_ms, mut heard_ms) = (0, 0);

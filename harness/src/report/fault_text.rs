@@ -29,6 +29,7 @@ pub(super) fn describe(story: &Story<'_>, step: &Step) -> Option<FaultText> {
 }
 
 /// Returns the label and the clause. `who` names the `count` hosts that the fault targets.
+#[deny(clippy::wildcard_enum_match_arm)]
 fn texts(fault: &Fault, who: &str, count: usize) -> (String, String) {
     let was = was(count);
     match fault {

@@ -66,9 +66,25 @@ fn shorter(search: &Search<'_>, step: &Step) -> Result<Vec<Experiment>, NoRedis>
 
 /// For each link that a cut closes, the run in which it closes only when the first message has passed that it took there and that is about
 /// what the operations are about.
+#[deny(clippy::wildcard_enum_match_arm)]
 fn let_pass(trial: &Trial, step: &Step) -> Vec<Variation> {
     let plan = &trial.case.plan;
-    let is_steady = !matches!(step.fault, Fault::Flap { .. } | Fault::OneWay { .. });
+    let is_steady = match step.fault {
+        Fault::Cut { .. } | Fault::CutLinks { .. } | Fault::Isolate { .. } => true,
+        Fault::OneWay { .. }
+        | Fault::Flap { .. }
+        | Fault::Crash { .. }
+        | Fault::PowerLoss { .. }
+        | Fault::Amnesia { .. }
+        | Fault::Pause { .. }
+        | Fault::Interleave { .. }
+        | Fault::Skew { .. }
+        | Fault::Slow { .. }
+        | Fault::Weather { .. }
+        | Fault::Throttle { .. }
+        | Fault::Disk { .. }
+        | Fault::FlipBit { .. } => false,
+    };
     let Some(kind) = step.fault.cut_kind().filter(|_| is_steady) else { return Vec::new() };
     let Some(impact) = trial.recording.impacts.get(&step.id) else { return Vec::new() };
     let (record, names) = (&trial.recording.record, names(plan));

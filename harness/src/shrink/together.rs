@@ -50,9 +50,24 @@ fn groups(schedule: &Schedule) -> Vec<Vec<&Step>> {
     groups
 }
 
+#[deny(clippy::wildcard_enum_match_arm)]
 fn hosts(fault: &mut Fault) -> Option<&mut Vec<Target>> {
-    let (Fault::Crash { hosts } | Fault::PowerLoss { hosts, .. } | Fault::Pause { hosts }) = fault else { return None };
-    Some(hosts)
+    match fault {
+        Fault::Crash { hosts } | Fault::PowerLoss { hosts, .. } | Fault::Pause { hosts } => Some(hosts),
+        Fault::Cut { .. }
+        | Fault::CutLinks { .. }
+        | Fault::Isolate { .. }
+        | Fault::OneWay { .. }
+        | Fault::Flap { .. }
+        | Fault::Amnesia { .. }
+        | Fault::Interleave { .. }
+        | Fault::Skew { .. }
+        | Fault::Slow { .. }
+        | Fault::Weather { .. }
+        | Fault::Throttle { .. }
+        | Fault::Disk { .. }
+        | Fault::FlipBit { .. } => None,
+    }
 }
 
 fn merged(schedule: &Schedule, groups: &[Vec<&Step>], [begins, ends]: Span) -> Schedule {

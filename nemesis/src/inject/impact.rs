@@ -52,7 +52,20 @@ pub(super) fn word_of(fault: &Fault) -> Option<&'static str> {
         Fault::Weather { mishap: MessageFault::Delay, .. } => Some("messages late"),
         Fault::Weather { mishap: MessageFault::Echo, .. } => Some("messages repeated late"),
         Fault::Throttle { .. } => Some("messages queued"),
-        _ => None,
+        Fault::Cut { .. }
+        | Fault::CutLinks { .. }
+        | Fault::Isolate { .. }
+        | Fault::OneWay { .. }
+        | Fault::Flap { .. }
+        | Fault::Crash { .. }
+        | Fault::PowerLoss { .. }
+        | Fault::Amnesia { .. }
+        | Fault::Pause { .. }
+        | Fault::Interleave { .. }
+        | Fault::Skew { .. }
+        | Fault::Slow { .. }
+        | Fault::Disk { .. }
+        | Fault::FlipBit { .. } => None,
     }
 }
 

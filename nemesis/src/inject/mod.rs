@@ -13,6 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use turmoil::Sim;
 
+use crate::class::FaultClass;
 use crate::{Cluster, Fault, Step, Target};
 pub use impact::{FaultImpact, FaultImpacts};
 #[doc(hidden)]
@@ -137,7 +138,7 @@ impl<M: Machines> Injector<M> {
         if !step.fault.stops_processes() {
             return;
         }
-        let silent = matches!(step.fault, Fault::PowerLoss { .. } | Fault::Amnesia { .. });
+        let silent = step.fault.class() == FaultClass::PowerOff;
         for host in self.impacts.of(step.id).hosts {
             self.impacts.count(step.id, "syncs interrupted", u64::from(self.is_syncing(&host)));
             if !was_down.contains(&host) {

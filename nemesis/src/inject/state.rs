@@ -10,6 +10,7 @@ use netsplit_runtime::node::dice::dice;
 use netsplit_runtime::node::disk::Trouble;
 use rand::Rng;
 
+use crate::class::FaultClass;
 use crate::{CutKind, Delay, DiskTrouble, Fault, MessageFault, Skew, Step};
 
 /// What a link does with messages, there and back: `None` lets them pass.
@@ -53,7 +54,7 @@ impl State {
     }
 
     pub(super) fn is_paused(&self, host: &str) -> bool {
-        self.on(host).any(|fault| matches!(fault.fault, Fault::Pause { .. }))
+        self.on(host).any(|fault| fault.fault.class() == FaultClass::Pause)
     }
 
     /// In which order its threads run, if not in the usual one.
@@ -100,14 +101,14 @@ impl State {
     pub(super) fn trouble(&self, host: &str) -> Trouble {
         let mut all = Trouble::default();
         for fault in self.on(host) {
-            match fault.fault {
-                Fault::Disk { trouble: DiskTrouble::Full, .. } => all.full = true,
-                Fault::Disk { trouble: DiskTrouble::SyncFails, .. } => all.sync_fails = true,
-                Fault::Disk { trouble: DiskTrouble::SyncLies, .. } => all.sync_lies = true,
-                Fault::Disk { trouble: DiskTrouble::Slow(ms), .. } => {
+            let Fault::Disk { trouble, .. } = fault.fault else { continue };
+            match trouble {
+                DiskTrouble::Full => all.full = true,
+                DiskTrouble::SyncFails => all.sync_fails = true,
+                DiskTrouble::SyncLies => all.sync_lies = true,
+                DiskTrouble::Slow(ms) => {
                     all.sync_delay = all.sync_delay.max(Duration::from_millis(ms));
                 }
-                _ => {}
             }
         }
         all
@@ -118,14 +119,14 @@ impl State {
         clock.correct();
         let mut drift_ppm = 0;
         for fault in self.on(host) {
-            match fault.fault {
-                Fault::Skew { clock: Skew::Jump(ms) | Skew::Strobe(ms, _), .. } => clock.jump(ms),
-                Fault::Skew { clock: Skew::Drift(ppm), .. } => {
+            let Fault::Skew { clock: skew, .. } = fault.fault else { continue };
+            match skew {
+                Skew::Jump(ms) | Skew::Strobe(ms, _) => clock.jump(ms),
+                Skew::Drift(ppm) => {
                     drift_ppm += ppm;
                     let since_ms = i64::try_from((now.saturating_sub(fault.since)).as_millis()).unwrap_or(i64::MAX);
                     clock.jump(since_ms.saturating_mul(ppm) / 1_000_000);
                 }
-                _ => {}
             }
         }
         clock.drift(drift_ppm, now);
@@ -141,7 +142,21 @@ impl InForce {
     pub(super) fn new(step: &Step, hosts: Vec<String>, now: Duration, links: &LinkConditions) -> InForce {
         let delay_ms = match step.fault {
             Fault::Slow { delay, .. } => drawn(delay, step.id, now),
-            _ => 0,
+            Fault::Cut { .. }
+            | Fault::CutLinks { .. }
+            | Fault::Isolate { .. }
+            | Fault::OneWay { .. }
+            | Fault::Flap { .. }
+            | Fault::Crash { .. }
+            | Fault::PowerLoss { .. }
+            | Fault::Amnesia { .. }
+            | Fault::Pause { .. }
+            | Fault::Interleave { .. }
+            | Fault::Skew { .. }
+            | Fault::Weather { .. }
+            | Fault::Throttle { .. }
+            | Fault::Disk { .. }
+            | Fault::FlipBit { .. } => 0,
         };
         let mut fault =
             InForce { id: step.id, fault: step.fault.clone(), hosts, since: now, delay_ms, earlier_hits: 0 };
@@ -151,7 +166,7 @@ impl InForce {
 
     /// The pairs of hosts whose link it touches.
     pub(super) fn pairs(&self, everyone: &[String]) -> Vec<(String, String)> {
-        let of_hosts = self.fault.hits_messages() || matches!(self.fault, Fault::Slow { .. });
+        let of_hosts = self.fault.class().degrades_links();
         let touches = |a: &String, b: &String| {
             self.fault.blocks(&self.hosts, a, b)
                 || self.fault.blocks(&self.hosts, b, a)
@@ -182,7 +197,21 @@ impl InForce {
                     Fault::Weather { mishap: MessageFault::Corruption, .. } => counts.damaged,
                     Fault::Weather { mishap: MessageFault::Delay, .. } => counts.delayed,
                     Fault::Weather { mishap: MessageFault::Echo, .. } => counts.echoed,
-                    _ => counts.queued,
+                    Fault::Throttle { .. } => counts.queued,
+                    Fault::Cut { .. }
+                    | Fault::CutLinks { .. }
+                    | Fault::Isolate { .. }
+                    | Fault::OneWay { .. }
+                    | Fault::Flap { .. }
+                    | Fault::Crash { .. }
+                    | Fault::PowerLoss { .. }
+                    | Fault::Amnesia { .. }
+                    | Fault::Pause { .. }
+                    | Fault::Interleave { .. }
+                    | Fault::Skew { .. }
+                    | Fault::Slow { .. }
+                    | Fault::Disk { .. }
+                    | Fault::FlipBit { .. } => 0,
                 }
             })
             .sum();

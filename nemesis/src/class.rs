@@ -1,0 +1,67 @@
+//! Fault classes, which group the kinds of faults by how they act on the simulation.
+
+/// The mechanism of a fault. The injector and the checks treat all faults of one class alike.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum FaultClass {
+    /// Blocks all messages on some links.
+    Partition,
+    /// Adds latency to the links of its hosts.
+    Latency,
+    /// Drops, duplicates, reorders, corrupts or queues individual messages on the links of its hosts.
+    Messages,
+    /// Kills processes. Their peers see the connections close.
+    Kill,
+    /// Turns off machines. Their peers are not notified.
+    PowerOff,
+    /// Suspends processes.
+    Pause,
+    /// Changes the order in which the threads of a real program run.
+    ThreadOrder,
+    /// Skews wall clocks.
+    Clock,
+    /// Makes disk operations fail or slow down while the process keeps running.
+    Disk,
+}
+
+impl FaultClass {
+    /// Returns whether the fault's hosts are down until the fault ends.
+    pub fn stops_processes(self) -> bool {
+        match self {
+            FaultClass::Kill | FaultClass::PowerOff => true,
+            FaultClass::Partition
+            | FaultClass::Latency
+            | FaultClass::Messages
+            | FaultClass::Pause
+            | FaultClass::ThreadOrder
+            | FaultClass::Clock
+            | FaultClass::Disk => false,
+        }
+    }
+
+    /// Returns whether the fault acts only on the network, so that it can also target the clients.
+    pub fn is_network_only(self) -> bool {
+        match self {
+            FaultClass::Partition | FaultClass::Latency | FaultClass::Messages => true,
+            FaultClass::Kill
+            | FaultClass::PowerOff
+            | FaultClass::Pause
+            | FaultClass::ThreadOrder
+            | FaultClass::Clock
+            | FaultClass::Disk => false,
+        }
+    }
+
+    /// Returns whether the fault degrades every link of its hosts without blocking the links.
+    pub fn degrades_links(self) -> bool {
+        match self {
+            FaultClass::Latency | FaultClass::Messages => true,
+            FaultClass::Partition
+            | FaultClass::Kill
+            | FaultClass::PowerOff
+            | FaultClass::Pause
+            | FaultClass::ThreadOrder
+            | FaultClass::Clock
+            | FaultClass::Disk => false,
+        }
+    }
+}

@@ -1,0 +1,93 @@
+//! Fault families. A system states its guarantees in terms of the families that it tolerates.
+
+use serde::Deserialize;
+use serde::de::value::{Error, StrDeserializer};
+
+/// A fault family. Match on this type instead of the name, so that a new family causes a compile error.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Family {
+    /// Network partitions in both directions.
+    Partition,
+    /// Partitions in one direction.
+    OneWay,
+    /// Partitions that repeatedly start and heal.
+    Flapping,
+    /// Process crashes.
+    Crash,
+    /// Power loss, which discards unsynced writes.
+    PowerLoss,
+    /// Loss of a whole disk.
+    Amnesia,
+    /// Paused processes.
+    Pause,
+    /// Changes to the thread schedule.
+    Interleave,
+    /// Clock skew.
+    Skew,
+    /// High latency or low bandwidth.
+    Slow,
+    /// Lost messages.
+    Loss,
+    /// Duplicated messages.
+    Duplication,
+    /// Reordered or late messages.
+    Reordering,
+    /// Corrupted messages.
+    Corruption,
+    /// Full disks.
+    DiskFull,
+    /// Syncs that fail.
+    FailedSync,
+    /// Syncs that report success without persisting anything.
+    LyingSync,
+    /// Slow syncs.
+    SlowDisk,
+    /// Flipped bits on disk.
+    BitFlip,
+}
+
+impl Family {
+    /// Returns the family with this name, or `None` if there is no such family.
+    pub fn from_name(name: &str) -> Option<Family> {
+        Family::deserialize(StrDeserializer::<Error>::new(name)).ok()
+    }
+
+    /// Returns the name that claims and histories use, which is the variant's name in kebab case.
+    pub fn name(self) -> &'static str {
+        match self {
+            Family::Partition => "partition",
+            Family::OneWay => "one-way",
+            Family::Flapping => "flapping",
+            Family::Crash => "crash",
+            Family::PowerLoss => "power-loss",
+            Family::Amnesia => "amnesia",
+            Family::Pause => "pause",
+            Family::Interleave => "interleave",
+            Family::Skew => "skew",
+            Family::Slow => "slow",
+            Family::Loss => "loss",
+            Family::Duplication => "duplication",
+            Family::Reordering => "reordering",
+            Family::Corruption => "corruption",
+            Family::DiskFull => "disk-full",
+            Family::FailedSync => "failed-sync",
+            Family::LyingSync => "lying-sync",
+            Family::SlowDisk => "slow-disk",
+            Family::BitFlip => "bit-flip",
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Family;
+
+    #[test]
+    fn the_families_of_every_nemesis_round_trip_through_their_names() {
+        for name in crate::tests::ALL.iter().flat_map(|nemesis| nemesis.families).filter(|name| **name != "none") {
+            assert_eq!(Family::from_name(name).map(Family::name), Some(*name));
+        }
+        assert_eq!(Family::from_name("none"), None);
+    }
+}
