@@ -36,9 +36,11 @@
 //! **Architecture invariant:** a checker knows nothing of simulations, networks, seeds or files. It is bounded, and past
 //! a bound it says unknown: never valid, never invalid.
 
+mod compat;
 #[doc(hidden)]
 pub mod escape;
 mod excerpt;
+#[doc(hidden)]
 pub mod finding;
 pub mod formats;
 mod hash;
@@ -58,22 +60,5 @@ pub use limits::Limits;
 pub use linearizable::Linearizable;
 pub use verdict::{Cause, Checker, Evidence, Verdict};
 
-/// The paths that modules had before they were sorted into rooms.
-mod former_paths {
-    pub use crate::history::{lint, stats, value};
-    pub use crate::judge::fitting;
-    pub use crate::objects::{
-        auction, counter, fencing, final_set, kafka, leader, mailbox, pn_counter, presence, set_full, single_holder,
-        total_queue, unique, unordered_queue, word_count,
-    };
-    pub use crate::registers::{causal, eventual, ladder, monotonic, sequential, session, timeline};
-    pub use crate::txn::{bank, causal_reverse, long_fork, swap};
-
-    /// Compact histories and their verdicts.
-    pub mod compact {
-        pub use crate::history::compact::{Compact, HistorySize, HistorySize as Size};
-        pub use crate::judge::compact::{judge, judges, remark};
-    }
-}
 #[doc(hidden)]
-pub use former_paths::*;
+pub use compat::*;

@@ -114,6 +114,28 @@ impl Verdict {
 }
 
 /// A pure, bounded judge of histories.
+///
+/// # Examples
+///
+/// A custom checker implements two methods. This checker reports an empty history as a vacuous pass:
+///
+/// ```
+/// use netsplit_checker::{Checker, History, Verdict};
+///
+/// struct NotEmpty;
+///
+/// impl Checker for NotEmpty {
+///     fn name(&self) -> &'static str {
+///         "not-empty"
+///     }
+///
+///     fn check(&self, history: &History) -> Verdict {
+///         Verdict::Valid { vacuous: history.events.is_empty().then(|| "the history is empty".to_owned()) }
+///     }
+/// }
+///
+/// assert_ne!(NotEmpty.check(&History::default()), Verdict::VALID);
+/// ```
 pub trait Checker: Send + Sync {
     /// Its name, as reports and findings show it.
     fn name(&self) -> &'static str;

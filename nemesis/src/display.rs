@@ -44,12 +44,6 @@ impl fmt::Display for Fault {
 }
 
 impl Fault {
-    /// The earlier name of [`Fault::describe`].
-    #[deprecated(since = "0.2.0", note = "renamed to `describe`")]
-    pub fn told(&self, hosts: &[String]) -> String {
-        self.describe(hosts)
-    }
-
     /// The fault as a person reads it, with the names of the `hosts` that it hit if it aims at whoever leads, or sends a message.
     pub fn describe(&self, hosts: &[String]) -> String {
         match hosts {

@@ -7,9 +7,8 @@ use crate::class::FaultClass;
 use crate::family::Family;
 use crate::target::Target;
 
-// the path of earlier versions
 #[doc(hidden)]
-pub use crate::step::{Schedule, Step};
+pub use crate::compat::fault_aliases::*;
 
 /// How a cut treats what is sent across it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -78,6 +77,20 @@ pub enum DiskTrouble {
 }
 
 /// Something that breaks.
+///
+/// # Examples
+///
+/// This schedule crashes the leader after one second and restarts it half a second later:
+///
+/// ```
+/// use netsplit_nemesis::{Fault, Schedule, Step, Target};
+///
+/// let fault = Fault::Crash { hosts: vec![Target::Leader] };
+/// assert_eq!(fault.family(), "crash");
+///
+/// let schedule: Schedule = vec![Step { id: 0, at_ms: 1000, lasts_ms: 500, mid_sync: false, fault }];
+/// assert_eq!(schedule[0].ends_ms(), 1500);
+/// ```
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "fault", deny_unknown_fields)]
 pub enum Fault {
@@ -290,11 +303,13 @@ impl Fault {
     }
 
     /// The names of the hosts that it aims at one by one, when `leader` leads.
+    #[doc(hidden)]
     pub fn aimed_at(&self, leader: Option<&str>) -> Vec<String> {
         self.aimed_between(leader, None)
     }
 
     /// The same, when a message from one host to another is under way.
+    #[doc(hidden)]
     pub fn aimed_between(&self, leader: Option<&str>, message: Option<&(String, String)>) -> Vec<String> {
         let name = |target: &Target| match target {
             Target::Host(name) => Some(name.clone()),
@@ -306,6 +321,7 @@ impl Fault {
     }
 
     /// Whether a message from one host to another does not pass while it is there; `hosts` are those that it aims at.
+    #[doc(hidden)]
     pub fn blocks(&self, hosts: &[String], from: &str, to: &str) -> bool {
         let has = |side: &[String], host: &str| side.iter().any(|member| member == host);
         match self {
@@ -368,12 +384,6 @@ impl Fault {
         self.class() == FaultClass::Messages
     }
 
-    /// The earlier name of [`Fault::hits_messages`].
-    #[deprecated(since = "0.2.0", note = "renamed to `hits_messages`")]
-    pub fn is_weather(&self) -> bool {
-        self.hits_messages()
-    }
-
     /// What a cut does with messages; `None` if the fault is no cut.
     pub fn cut_kind(&self) -> Option<CutKind> {
         match self {
@@ -423,7 +433,3 @@ impl Fault {
         }
     }
 }
-
-/// The earlier name of [`MessageFault`].
-#[deprecated(since = "0.2.0", note = "renamed to `MessageFault`")]
-pub type Mishap = MessageFault;

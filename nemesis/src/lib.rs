@@ -1,5 +1,8 @@
 //! Faults as data, schedules of them drawn from a seed, and their injection into a simulation.
 //!
+//! To write your own nemesis, define a [`Nemesis`] that returns a [`Schedule`] of [`Step`]s. Select the built-in nemeses by
+//! name. The modules in the table below are internal.
+//!
 //! | part | what it is |
 //! |---|---|
 //! | [`fault`], [`step`] | a [`Fault`], and a [`Step`]: a fault with its time, its length and a stable id |
@@ -27,8 +30,12 @@
 #[deny(clippy::wildcard_enum_match_arm)]
 #[doc(hidden)]
 pub mod class;
+mod compat;
+#[doc(hidden)]
 pub mod crash;
+#[doc(hidden)]
 pub mod depose;
+#[doc(hidden)]
 pub mod disk;
 #[deny(clippy::wildcard_enum_match_arm)]
 mod display;
@@ -37,47 +44,68 @@ mod episodes;
 #[doc(hidden)]
 pub mod family;
 #[deny(clippy::wildcard_enum_match_arm)]
+#[doc(hidden)]
 pub mod fault;
+#[doc(hidden)]
 pub mod flapping;
 #[deny(clippy::wildcard_enum_match_arm)]
+#[doc(hidden)]
 pub mod inject;
+#[doc(hidden)]
 pub mod interleave;
+#[doc(hidden)]
 pub mod leader;
+#[doc(hidden)]
 pub mod lengths;
 #[deny(clippy::wildcard_enum_match_arm)]
 mod limits;
 #[deny(clippy::wildcard_enum_match_arm)]
+#[doc(hidden)]
 pub mod lone_host;
+#[doc(hidden)]
 pub mod lull;
+#[doc(hidden)]
 pub mod message_faults;
+#[doc(hidden)]
 pub mod mid_message;
+#[doc(hidden)]
 pub mod mid_write;
+#[doc(hidden)]
 pub mod one_way;
+#[doc(hidden)]
 pub mod partition;
+#[doc(hidden)]
 pub mod pause;
+#[doc(hidden)]
 pub mod power;
+#[doc(hidden)]
 pub mod skew;
+#[doc(hidden)]
 pub mod slow;
+#[doc(hidden)]
 pub mod step;
+#[doc(hidden)]
 pub mod swarm;
+#[doc(hidden)]
 pub mod swizzle;
+#[doc(hidden)]
 pub mod target;
+#[doc(hidden)]
 pub mod uneven_disks;
 
 use std::time::Duration;
 
 use rand_chacha::ChaCha8Rng;
 
-#[doc(hidden)]
-#[expect(deprecated, reason = "re-exports a deprecated name")]
-pub use fault::Mishap;
+#[doc(inline)]
 pub use fault::{CutKind, Delay, DiskTrouble, Fault, MessageFault, Skew};
+#[doc(inline)]
 pub use step::{Schedule, Step};
+#[doc(inline)]
 pub use target::Target;
 
-// The path of earlier versions.
 #[doc(hidden)]
-pub use message_faults as weather;
+pub use compat::*;
 
 /// The host that the clients run on: its links can break, but it can't.
 pub const CLIENTS: &str = "clients";

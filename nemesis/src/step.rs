@@ -28,12 +28,14 @@ pub type Schedule = Vec<Step>;
 
 impl Step {
     /// The latest time at which it begins, in milliseconds, in a main phase that ends at `end_ms`.
+    #[doc(hidden)]
     pub fn begins_by_ms(&self, end_ms: u64) -> u64 {
         if self.mid_sync { self.at_ms.midpoint(self.ends_within_ms(end_ms)) } else { self.at_ms }
     }
 
     /// The same step, with the time at which it began in a run.
     #[must_use]
+    #[doc(hidden)]
     pub fn begun(&self, at_ms: u64) -> Step {
         Step { at_ms, lasts_ms: self.ends_ms().saturating_sub(at_ms), mid_sync: false, ..self.clone() }
     }
@@ -45,6 +47,7 @@ impl Step {
 
     /// When it is really there, from and to, in milliseconds, in a main phase that ends at `end_ms`: once and for its whole
     /// length, or again and again for a fault that comes and goes or is drawn anew.
+    #[doc(hidden)]
     pub fn pulses(&self, end_ms: u64) -> Vec<(u64, u64)> {
         let until_ms = self.ends_within_ms(end_ms);
         let Some((there_ms, every_ms)) = self.fault.rhythm_ms() else { return vec![(self.at_ms, until_ms)] };
@@ -53,6 +56,7 @@ impl Step {
     }
 
     /// How many pulses those are.
+    #[doc(hidden)]
     pub fn pulse_count(&self, end_ms: u64) -> u64 {
         let lasts_ms = self.ends_within_ms(end_ms) - self.at_ms;
         self.fault.rhythm_ms().map_or(1, |(_, every_ms)| lasts_ms.div_ceil(every_ms))

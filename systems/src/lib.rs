@@ -39,6 +39,7 @@ pub mod mailbox;
 pub mod map_reduce;
 pub mod membership;
 pub mod ping_pong;
+#[doc(hidden)]
 pub mod planted;
 pub mod raft;
 pub mod registry;

@@ -14,6 +14,9 @@
 //! | [`promise`] | the consistency that a history is held to |
 //! | [`outcome()`] | how the history records the end of a call |
 //!
+//! The modules [`read_write`], [`objects`], [`mutex`] and [`queue`] build workloads for a client that you provide. The other
+//! workloads call the example systems. Select them by name, because their modules are internal.
+//!
 //! The workloads, by what their clients use:
 //!
 //! | part | what clients do |
@@ -30,35 +33,57 @@
 //!
 //! **Architecture invariant:** operations come from the plan's dice, never from what the run shows.
 
+#[doc(hidden)]
 pub mod aba;
+#[doc(hidden)]
 pub mod append;
+#[doc(hidden)]
 pub mod bids;
+#[doc(hidden)]
 pub mod children;
+#[doc(hidden)]
 pub mod claim;
 pub mod client;
+#[doc(hidden)]
 pub mod counter;
+#[doc(hidden)]
 pub mod crowd;
+#[doc(hidden)]
 pub mod job;
+#[doc(hidden)]
 pub mod lifecycle;
+#[doc(hidden)]
 pub mod load;
+#[doc(hidden)]
 pub mod lock;
+#[doc(hidden)]
 pub mod mail;
 pub mod mutex;
+#[doc(hidden)]
 pub mod names;
 pub mod objects;
 pub mod op;
+#[doc(hidden)]
 pub mod ping;
+#[doc(hidden)]
 pub mod presence;
 pub mod promise;
 pub mod queue;
 pub mod read_write;
+#[doc(hidden)]
 pub mod register;
+#[doc(hidden)]
 pub mod retarget;
+#[doc(hidden)]
 pub mod set;
+#[doc(hidden)]
 pub mod set_rmw;
+#[doc(hidden)]
 pub mod siblings;
+#[doc(hidden)]
 pub mod swap;
 mod transaction;
+#[doc(hidden)]
 pub mod words;
 
 use std::time::Duration;
@@ -87,6 +112,23 @@ pub struct Shape {
 }
 
 /// What the clients of a run do, and how that is judged.
+///
+/// # Examples
+///
+/// The easiest way to define a workload is to adapt an existing one. This workload reads and writes registers with your own
+/// [`Client`], and skips the final reads:
+///
+/// ```
+/// use std::time::Duration;
+///
+/// use netsplit_runtime::net::Net;
+/// use netsplit_workloads::read_write::read_write;
+/// use netsplit_workloads::{Client, Workload};
+///
+/// fn my_workload(connect: fn(Net, Duration) -> Box<dyn Client>) -> Workload {
+///     Workload { name: "my-registers", finale: |_| Vec::new(), ..read_write(connect) }
+/// }
+/// ```
 #[derive(Clone, Copy)]
 pub struct Workload {
     /// Its name on the command line.

@@ -22,6 +22,7 @@ mod edn;
 mod edn_value;
 mod endings;
 mod fields;
+#[doc(hidden)]
 pub mod independent;
 mod input;
 mod jepsen_log;
@@ -58,7 +59,9 @@ use std::str::FromStr;
 
 pub use detect::detect;
 pub(crate) use order::sorted;
+#[doc(hidden)]
 pub use plain::{read_plain, read_plain_appends, read_plain_appends_to, read_plain_sessions};
+#[doc(hidden)]
 pub use unpack::Unpacking;
 
 use crate::History;

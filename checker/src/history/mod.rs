@@ -11,19 +11,23 @@
 //! whose outcome is unknown; an operation is an invocation and at most one completion, which is `ok`, `fail` (no effect,
 //! ever) or `info` (unknown).
 
+#[doc(hidden)]
 pub mod compact;
 #[cfg(test)]
 pub(crate) mod drawing;
+#[doc(hidden)]
 pub mod lint;
 mod pairing;
 #[cfg(test)]
 pub(crate) mod random;
+#[doc(hidden)]
 pub mod stats;
 pub mod value;
 
 use std::sync::Arc;
 use std::time::Duration;
 
+#[doc(inline)]
 pub use compact::Compact;
 pub use pairing::Unpaired;
 pub(crate) use pairing::{Events, NEVER, Open, Places, Span, spans};
@@ -100,6 +104,23 @@ impl Event {
 }
 
 /// The events of a run, in the order in which they were recorded, those of the nemesis among them.
+///
+/// # Examples
+///
+/// ```
+/// use netsplit_checker::{Outcome, Value, formats};
+///
+/// let edn = br"
+///     {:process 0, :type :invoke, :f :write, :value 1}
+///     {:process 0, :type :ok,     :f :write, :value 1}
+///     {:process 1, :type :invoke, :f :read,  :value nil}
+///     {:process 1, :type :ok,     :f :read,  :value 1}";
+/// let history = formats::read(&edn[..], None).expect("the history is valid EDN").history;
+///
+/// let operations = history.operations().expect("every completion has an invocation");
+/// assert_eq!(operations.len(), 2);
+/// assert_eq!(operations[1].outcome(), Outcome::Ok(&Value::Int(1)));
+/// ```
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct History {
     /// In order.

@@ -1,8 +1,11 @@
 //! Every checker by the name under which histories are published: from a model's name to a verdict.
 
+#[doc(hidden)]
 pub mod clocks;
+#[doc(hidden)]
 pub mod compact;
 mod deletes;
+#[doc(hidden)]
 pub mod fitting;
 mod registry;
 mod remarks;
@@ -26,6 +29,7 @@ use crate::txn::{self, Model, Unwritten, predicates};
 use crate::verdict::caught;
 use crate::{Actor, Cause, Checker, Event, History, Kind, Value, Verdict};
 
+#[doc(hidden)]
 pub use remarks::remarks;
 
 /// The models that are judged here besides the linearizable ones of [`linearizable::NAMES`] and those of [`registry`].
@@ -101,6 +105,25 @@ pub fn needs_real_time(model: &str) -> bool {
 /// the searches. Transactions are held to strict serializability, or to a level that is named behind a slash, as in
 /// `list-append/serializable`: then registers are assumed to keep only what that level implies of each key. Behind
 /// `independent-` stands what every key of a history of tuples `[key value]` is.
+///
+/// # Examples
+///
+/// The read starts after the write has completed, but returns the initial value:
+///
+/// ```
+/// use netsplit_checker::linearizable::Options;
+/// use netsplit_checker::{Verdict, formats, judge};
+///
+/// let edn = br"
+///     {:process 0, :type :invoke, :f :write, :value 1}
+///     {:process 0, :type :ok,     :f :write, :value 1}
+///     {:process 1, :type :invoke, :f :read,  :value nil}
+///     {:process 1, :type :ok,     :f :read,  :value nil}";
+/// let history = formats::read(&edn[..], None).expect("the history is valid EDN").history;
+///
+/// let result = judge::judge("register", None, &history, Options::default()).expect("the model exists");
+/// assert!(matches!(result.verdict, Verdict::Invalid(_)));
+/// ```
 pub fn judge(model: &str, init: Option<&str>, history: &History, options: Options) -> Result<Judgement, Unjudged> {
     let each = model.strip_prefix("independent-").filter(|each| *each != "register");
     let renamed = fitting::renamed(each.unwrap_or(model), history);

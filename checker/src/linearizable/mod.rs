@@ -51,13 +51,12 @@ pub use crate::limits::Limits;
 #[doc(hidden)]
 pub use crate::models::{Call, Decided, PENDING};
 
-/// The former name of [`RegisterStep`](crate::models::RegisterStep).
-#[deprecated(note = "renamed to `models::RegisterStep`")]
-pub type Lean<'a> = crate::models::RegisterStep<'a>;
-
 use general::Answer;
 use near_linear::{Why, Zones};
 use split::{Part, Split};
+
+#[doc(hidden)]
+pub use crate::compat::linearizable_aliases::*;
 
 /// Who decides.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -22,9 +22,8 @@ pub use call::{Call, PENDING};
 pub use near_linear::{Decided, KnownObject, RegisterStep};
 pub use register::{NilReads, RegisterSpec};
 
-// checkers of these models, under the paths that they had when they stood here
 #[doc(hidden)]
-pub use crate::linearizable::{NAMES, Options, UnknownModel, by_name, cas_register, claim, register};
+pub use crate::compat::models_aliases::*;
 
 use crate::finding::Finding;
 use crate::{Evidence, Operation, Value};

@@ -10,7 +10,7 @@ use crate::finding::{Finding, registers};
 use crate::{Evidence, Operation, Outcome, Value};
 
 #[doc(hidden)]
-pub use crate::linearizable::{cas_register, claim, register};
+pub use crate::compat::register_aliases::*;
 
 /// The value that the register holds; [`Value::Nil`] while there is none.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

@@ -11,6 +11,7 @@ mod analysis;
 mod anomalies_tests;
 mod append;
 mod append_cases;
+#[doc(hidden)]
 pub mod appends;
 mod axioms;
 pub mod bank;
@@ -34,6 +35,7 @@ mod observed;
 mod oracle_tests;
 mod order;
 mod parts;
+#[doc(hidden)]
 pub mod plain_sessions;
 pub(crate) mod predicates;
 #[cfg(test)]

@@ -77,11 +77,3 @@ pub(super) fn word_of_disk(trouble: DiskTrouble) -> &'static str {
         DiskTrouble::Slow(_) => "slow syncs",
     }
 }
-
-/// The earlier name of [`FaultImpact`].
-#[deprecated(since = "0.2.0", note = "renamed to `FaultImpact`")]
-pub type Strike = FaultImpact;
-
-/// The earlier name of [`FaultImpacts`].
-#[deprecated(since = "0.2.0", note = "renamed to `FaultImpacts`")]
-pub type Strikes = FaultImpacts;

@@ -16,12 +16,12 @@ use turmoil::Sim;
 use crate::class::FaultClass;
 use crate::{Cluster, Fault, Step, Target};
 pub use impact::{FaultImpact, FaultImpacts};
-#[doc(hidden)]
-#[expect(deprecated, reason = "re-exports deprecated names")]
-pub use impact::{Strike, Strikes};
 use links::Links;
 pub use machines::{Machine, Machines, Threads};
 use state::{InForce, State};
+
+#[doc(hidden)]
+pub use crate::compat::inject_aliases::*;
 
 /// Injects and heals the steps of a schedule, and knows which faults are in force.
 pub struct Injector<M> {

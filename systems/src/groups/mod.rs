@@ -12,9 +12,11 @@
 //! | [`api`], [`client`] | the HTTP interface, and the client for it |
 //! | [`partial_mesh`] | the same over a few neighbours |
 
+#[doc(hidden)]
 pub mod api;
 pub mod partial_mesh;
 
+#[doc(hidden)]
 pub use netsplit_runtime::clients::groups as client;
 
 use std::collections::{BTreeMap, BTreeSet};

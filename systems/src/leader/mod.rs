@@ -18,6 +18,7 @@
 //! | [`api`], [`client`] | the HTTP interface, and the client for it |
 //! | [`weakened`] | variants that leave a rule out |
 
+#[doc(hidden)]
 pub mod api;
 mod job;
 mod quorum;
@@ -25,6 +26,7 @@ mod supervisor;
 mod voter;
 pub mod weakened;
 
+#[doc(hidden)]
 pub use netsplit_runtime::clients::leader as client;
 pub use netsplit_runtime::clients::leader::Act;
 

@@ -10,10 +10,12 @@
 //! | `letters` | what has arrived |
 //! | [`api`], [`client`] | the HTTP interface, and the client for it |
 
+#[doc(hidden)]
 pub mod api;
 mod lane;
 mod letters;
 
+#[doc(hidden)]
 pub use netsplit_runtime::clients::mailbox as client;
 
 use std::collections::BTreeMap;

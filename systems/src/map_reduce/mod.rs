@@ -13,12 +13,14 @@
 //! | `coordinator` | this node's jobs, durably, until each is done |
 //! | [`api`], [`client`] | the HTTP interface, and the client for it |
 
+#[doc(hidden)]
 pub mod api;
 mod coordinator;
 mod reducer;
 mod words;
 mod worker;
 
+#[doc(hidden)]
 pub use netsplit_runtime::clients::map_reduce as client;
 
 use std::collections::BTreeSet;

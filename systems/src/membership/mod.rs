@@ -141,12 +141,6 @@ impl Members {
         self.view().others.get(other).and_then(|other| other.up)
     }
 
-    /// Its name in version 0.1.0.
-    #[deprecated(since = "0.2.0", note = "renamed to `incarnation_of`")]
-    pub fn life_of(&self, other: &str) -> Option<u64> {
-        self.incarnation_of(other)
-    }
-
     /// The others that answered lately, in the order of their names.
     pub fn up(&self) -> Vec<Arc<str>> {
         let view = self.view();

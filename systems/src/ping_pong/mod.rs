@@ -10,10 +10,12 @@
 //! | [`api`], [`client`] | the HTTP interface, and the client for it |
 //! | `producer`, `consumer` | the two halves of a node |
 
+#[doc(hidden)]
 pub mod api;
 mod consumer;
 mod producer;
 
+#[doc(hidden)]
 pub use netsplit_runtime::clients::ping_pong as client;
 
 use std::sync::Arc;

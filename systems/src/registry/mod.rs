@@ -16,10 +16,12 @@
 //! | [`consistent`] | the registry on a replicated log: never two |
 //! | [`api`], [`client`] | the HTTP interface of both, and the client for it |
 
+#[doc(hidden)]
 pub mod api;
 pub mod available;
 pub mod consistent;
 
+#[doc(hidden)]
 pub use netsplit_runtime::clients::registry as client;
 
 use std::future::Future;

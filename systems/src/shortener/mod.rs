@@ -17,11 +17,12 @@ pub(crate) mod session;
 pub mod tables;
 mod transaction;
 
+#[doc(hidden)]
 pub use netsplit_runtime::clients::shortener as client;
 pub use netsplit_runtime::clients::shortener::{Answer, Fenced, Lock, code};
 
 #[doc(hidden)]
-pub use crate::raft;
+pub use crate::compat::shortener_aliases::*;
 
 pub use crate::net::call::Unavailable;
 

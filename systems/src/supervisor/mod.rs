@@ -28,6 +28,7 @@
 //!
 //! Sources: Swarm 3.4 (`Swarm.Tracker`) and Horde 0.9 (its guides on eventual consistency and on state hand-off).
 
+#[doc(hidden)]
 pub mod api;
 mod children;
 mod handoff;
@@ -36,6 +37,7 @@ mod placement;
 mod tests;
 pub mod weakened;
 
+#[doc(hidden)]
 pub use netsplit_runtime::clients::supervisor as client;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -3,4 +3,5 @@
 #[doc(hidden)]
 pub mod bugs;
 
+#[doc(no_inline)]
 pub use netsplit_runtime::system::*;

@@ -18,6 +18,9 @@ use crate::net::packets::{Passage, Passages};
 use crate::net::traffic::Traffic;
 use crate::node::dice::dice;
 
+#[doc(hidden)]
+pub use crate::compat::conditions_aliases::*;
+
 /// How long TCP waits before it sends a lost segment again.
 pub(crate) const RETRANSMISSION: Duration = Duration::from_millis(200);
 
@@ -168,18 +171,6 @@ impl LinkConditions {
         links.get(from).and_then(|links| links.get(to)).map(|link| link.counts).unwrap_or_default()
     }
 
-    /// The earlier name of [`LinkConditions::perfect`].
-    #[deprecated(since = "0.2.0", note = "renamed to `perfect`")]
-    pub fn fair(seed: u64) -> LinkConditions {
-        LinkConditions::perfect(seed)
-    }
-
-    /// The earlier name of [`LinkConditions::fault_counts`].
-    #[deprecated(since = "0.2.0", note = "renamed to `fault_counts`")]
-    pub fn mishaps(&self, from: &str, to: &str) -> MessageFaultCounts {
-        self.fault_counts(from, to)
-    }
-
     /// When so many bytes that are sent `now` will have left, behind all that was sent before; `None` if nothing holds them up.
     pub(crate) fn queue(&self, from: &str, to: &str, size_bytes: usize, now: Duration) -> Option<Duration> {
         let mut links = self.impaired_links()?;
@@ -246,14 +237,6 @@ impl LinkConditions {
         })
     }
 }
-
-/// The earlier name of [`LinkConditions`].
-#[deprecated(since = "0.2.0", note = "renamed to `LinkConditions`")]
-pub type Weather = LinkConditions;
-
-/// The earlier name of [`MessageFaultCounts`].
-#[deprecated(since = "0.2.0", note = "renamed to `MessageFaultCounts`")]
-pub type Mishaps = MessageFaultCounts;
 
 #[cfg(test)]
 mod tests {

@@ -8,6 +8,9 @@ use serde::{Deserialize, Serialize};
 
 use super::contents::MessageContents;
 
+#[doc(hidden)]
+pub use crate::compat::message_log_aliases::*;
+
 /// What happened on a connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
@@ -146,11 +149,3 @@ impl MessageLog {
 pub fn now() -> Duration {
     turmoil::sim_elapsed().unwrap_or_default()
 }
-
-/// The earlier name of [`MessageLog`].
-#[deprecated(since = "0.2.0", note = "renamed to `MessageLog`")]
-pub type Record = MessageLog;
-
-/// The earlier name of [`MessageEvent`].
-#[deprecated(since = "0.2.0", note = "renamed to `MessageEvent`")]
-pub type What = MessageEvent;

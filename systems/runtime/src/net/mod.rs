@@ -18,19 +18,25 @@
 //! | `socket` | turmoil's sockets in a simulation, tokio's on a real machine |
 
 pub mod call;
+#[doc(hidden)]
 pub mod conditions;
+#[doc(hidden)]
 pub mod contents;
 pub mod datagram;
 pub(crate) mod frame;
 pub mod http;
 pub mod http_client;
 pub mod json;
+#[doc(hidden)]
 pub mod message_log;
+#[doc(hidden)]
 pub mod message_text;
+#[doc(hidden)]
 pub mod packets;
 pub mod peers;
 pub mod rpc;
 mod socket;
+#[doc(hidden)]
 pub mod traffic;
 
 use std::collections::BTreeMap;
@@ -69,17 +75,20 @@ enum World {
 
 impl Net {
     /// The simulated network as the host `me` sees it; all that it sends is noted by `recorder`, under the conditions of `links`.
+    #[doc(hidden)]
     pub fn simulated(me: Arc<str>, recorder: Recorder, links: LinkConditions) -> Net {
         Net { me, world: World::Simulated { recorder, links }, page: None }
     }
 
     /// The real network as the host `me` sees it, with every port of every host at its address in the book.
+    #[doc(hidden)]
     pub fn real(me: Arc<str>, book: Arc<AddressBook>) -> Net {
         Net { me, world: World::Real(book), page: None }
     }
 
     /// The same, with a text for browsers that open the address of the host's HTTP server.
     #[must_use]
+    #[doc(hidden)]
     pub fn with_page(self, page: &str) -> Net {
         Net { page: Some(page.into()), ..self }
     }

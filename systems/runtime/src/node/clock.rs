@@ -35,6 +35,7 @@ pub const START: Duration = Duration::from_secs(1_000_000);
 
 impl Clock {
     /// A clock that is right as long as nobody sets it: it reads `truth`, time since an epoch that all machines share.
+    #[doc(hidden)]
     pub fn reading(truth: fn() -> Duration) -> Clock {
         Clock { truth, skew: Arc::default() }
     }
@@ -49,18 +50,21 @@ impl Clock {
     }
 
     /// How far the clock is ahead of the true time; negative if it is behind.
+    #[doc(hidden)]
     pub fn ahead_ms(&self) -> i64 {
         let wrong_ns = as_ns(self.now()) - self.true_ns();
         i64::try_from(wrong_ns / 1_000_000).unwrap_or(i64::MAX)
     }
 
     /// Sets the clock ahead by `ms`, or back if that is negative.
+    #[doc(hidden)]
     pub fn jump(&self, ms: i64) {
         self.skew().offset_ns += i128::from(ms) * 1_000_000;
     }
 
     /// Makes a simulated clock gain `ppm` microseconds every second from `now` on, in simulated time; negative makes it lose
     /// them. The time is given, because between two steps of a simulation nobody can ask for it.
+    #[doc(hidden)]
     pub fn drift(&self, ppm: i64, now: Duration) {
         let mut skew = self.skew();
         let now_ns = as_ns(START + now);
@@ -70,6 +74,7 @@ impl Clock {
     }
 
     /// Sets the clock right, as a time server does.
+    #[doc(hidden)]
     pub fn correct(&self) {
         *self.skew() = Skew::default();
     }

@@ -17,6 +17,7 @@ pub mod disk;
 pub mod fail_stop;
 pub mod journal;
 pub mod monitor;
+#[doc(hidden)]
 pub mod pause;
 #[doc(hidden)]
 pub mod watched;
@@ -52,6 +53,26 @@ pub const REDIS: &str = "redis";
 /// machine's clock, its files and its random numbers belong into its code, nor what has an order by chance: a `HashMap`, threads, a
 /// `tokio::select!` that is not `biased`, and a `tokio::sync::watch` on which several tasks wait. `netsplit check-determinism` finds
 /// the message at which two runs of one plan differ.
+///
+/// # Examples
+///
+/// This node appends each request to a file and responds after the write is durable:
+///
+/// ```
+/// use netsplit_runtime::net::rpc;
+/// use netsplit_runtime::node::{Node, NodeFuture};
+///
+/// fn start(node: Node) -> NodeFuture {
+///     Box::pin(async move {
+///         let disk = node.disk.clone();
+///         rpc::serve(&node.net, 9000, move |line: String| {
+///             let disk = disk.clone();
+///             async move { disk.append("log", line.as_bytes()).is_ok() && disk.sync("log").await.is_ok() }
+///         })
+///         .await
+///     })
+/// }
+/// ```
 #[derive(Clone, Debug)]
 pub struct Node {
     /// Its name: `n1`, `n2`, ….
@@ -89,12 +110,6 @@ impl Node {
         counted.write(&incarnation).await?;
         self.board.begin_incarnation(&self.id, journal, incarnation);
         Ok(incarnation)
-    }
-
-    /// The earlier name of [`Node::begin_incarnation`].
-    #[deprecated(since = "0.2.0", note = "renamed to `begin_incarnation`")]
-    pub async fn begin_life(&self, journal: &'static str) -> Result<u64, BadJournal> {
-        self.begin_incarnation(journal).await
     }
 
     /// The least number of nodes that is more than half of all.

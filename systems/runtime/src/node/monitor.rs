@@ -22,6 +22,9 @@ use std::time::Duration;
 
 use crate::net::message_log;
 
+#[doc(hidden)]
+pub use crate::compat::monitor_aliases::*;
+
 /// Checks what the nodes of a run say of themselves against their invariants. All nodes share one; clones are the same.
 #[derive(Clone, Debug, Default)]
 pub struct InvariantMonitor(Arc<Mutex<State>>);
@@ -167,18 +170,6 @@ impl InvariantMonitor {
         self.state().violations.clone()
     }
 
-    /// The earlier name of [`InvariantMonitor::begin_incarnation`].
-    #[deprecated(since = "0.2.0", note = "renamed to `begin_incarnation`")]
-    pub fn live(&self, node: &Arc<str>, journal: &'static str, life: u64) {
-        self.begin_incarnation(node, journal, life);
-    }
-
-    /// The earlier name of [`InvariantMonitor::violations`].
-    #[deprecated(since = "0.2.0", note = "renamed to `violations`")]
-    pub fn contradictions(&self) -> Vec<Violation> {
-        self.violations()
-    }
-
     fn state(&self) -> MutexGuard<'_, State> {
         // A node may panic while it is asked what it knows; what was said until then is still true.
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
@@ -215,22 +206,6 @@ impl State {
         }
     }
 }
-
-/// The earlier name of [`InvariantMonitor`].
-#[deprecated(since = "0.2.0", note = "renamed to `InvariantMonitor`")]
-pub type Board = InvariantMonitor;
-
-/// The earlier name of [`Observation`].
-#[deprecated(since = "0.2.0", note = "renamed to `Observation`")]
-pub type Notice = Observation;
-
-/// The earlier name of [`Invariant`].
-#[deprecated(since = "0.2.0", note = "renamed to `Invariant`")]
-pub type Promise = Invariant;
-
-/// The earlier name of [`Violation`].
-#[deprecated(since = "0.2.0", note = "renamed to `Violation`")]
-pub type Contradiction = Violation;
 
 #[cfg(test)]
 mod tests {

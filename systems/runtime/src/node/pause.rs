@@ -8,6 +8,9 @@ use std::task::{Context, Poll, Waker, ready};
 
 use futures::future::LocalBoxFuture;
 
+#[doc(hidden)]
+pub use crate::compat::pause_aliases::*;
+
 /// Pauses one process while it is shut; clones are the same gate.
 #[derive(Clone, Debug, Default)]
 pub struct PauseGate(Arc<Mutex<State>>);
@@ -93,7 +96,3 @@ impl<T> Future for Guarded<T> {
         self.process.as_mut().poll(cx)
     }
 }
-
-/// The earlier name of [`PauseGate`].
-#[deprecated(since = "0.2.0", note = "renamed to `PauseGate`")]
-pub type Gate = PauseGate;

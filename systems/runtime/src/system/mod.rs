@@ -190,6 +190,27 @@ impl Fsync {
 }
 
 /// A system under test.
+///
+/// # Examples
+///
+/// ```
+/// use netsplit_runtime::net::rpc;
+/// use netsplit_runtime::node::{Node, NodeFuture};
+/// use netsplit_runtime::system::{Claim, Level, Offer, System};
+///
+/// fn start(node: Node) -> NodeFuture {
+///     Box::pin(async move { rpc::serve(&node.net, 9000, |text: String| async move { text }).await })
+/// }
+///
+/// const ECHO: System = System {
+///     offers: &[Offer::Other("echo")],
+///     claims: &[Claim { level: Level::Linearizable, under: &["none", "partition"], weakened: false }],
+///     ..System::new("echo", start)
+/// };
+///
+/// assert!(ECHO.claim_under(&["partition"]).is_some());
+/// assert!(ECHO.claim_under(&["partition", "crash"]).is_none());
+/// ```
 #[derive(Clone, Copy)]
 pub struct System {
     /// Its name on the command line.

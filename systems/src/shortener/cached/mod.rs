@@ -15,10 +15,6 @@ pub mod owner;
 mod store;
 mod tally;
 
-// The path of earlier versions.
-#[doc(hidden)]
-pub use crate::hash_ring as ring;
-
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -30,6 +26,9 @@ use crate::net::peers::Peers;
 use crate::node::{Node, spawn};
 use cache::Entry;
 use tally::{Known, Piece, Tally};
+
+#[doc(hidden)]
+pub use crate::compat::cached_aliases::*;
 
 /// How long a node waits for Redis, or for a peer: a request may need both, and its client waits a second.
 const DEADLINE: Duration = Duration::from_millis(300);

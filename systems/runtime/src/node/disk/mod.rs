@@ -10,9 +10,10 @@ use std::sync::Arc;
 use futures::future::BoxFuture;
 
 #[doc(hidden)]
-#[expect(deprecated, reason = "re-exports a deprecated name for compatibility")]
-pub use simulated::Platter;
 pub use simulated::{SimulatedDisk, Trouble};
+
+#[doc(hidden)]
+pub use crate::compat::disk_aliases::*;
 
 /// Why a disk did not do what it was asked to.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -29,6 +30,7 @@ pub enum DiskError {
 }
 
 /// What keeps the bytes: a simulated disk, or a folder of a real one.
+#[doc(hidden)]
 pub trait Medium: Send + Sync + std::fmt::Debug {
     /// Appends to a file, which is created if it does not exist.
     fn append(&self, name: &str, bytes: &[u8]) -> Result<(), DiskError>;
@@ -48,6 +50,7 @@ pub struct Disk(Arc<dyn Medium>);
 
 impl Disk {
     /// A disk on this medium.
+    #[doc(hidden)]
     pub fn on(medium: Arc<dyn Medium>) -> Disk {
         Disk(medium)
     }

@@ -11,6 +11,7 @@ use super::{Disk, DiskError, Medium};
 
 /// What is wrong with a disk; all of it together can be.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[doc(hidden)]
 pub struct Trouble {
     /// Nothing can be appended.
     pub full: bool,
@@ -27,6 +28,7 @@ pub struct Trouble {
 
 /// The disk of one simulated machine, which outlives its processes; clones are the same.
 #[derive(Clone, Debug, Default)]
+#[doc(hidden)]
 pub struct SimulatedDisk(Arc<Mutex<Content>>);
 
 #[derive(Debug, Default)]
@@ -221,10 +223,6 @@ impl Medium for SimulatedDisk {
         Ok(())
     }
 }
-
-/// The earlier name of [`SimulatedDisk`].
-#[deprecated(since = "0.2.0", note = "renamed to `SimulatedDisk`")]
-pub type Platter = SimulatedDisk;
 
 #[cfg(test)]
 mod tests {

@@ -51,11 +51,13 @@ impl InvariantMonitor {
     }
 
     /// All that nodes said, in order.
+    #[doc(hidden)]
     pub fn take_states(&self) -> Vec<NodeState> {
         std::mem::take(&mut self.state().states)
     }
 
     /// Removes and returns the annotations of the states.
+    #[doc(hidden)]
     pub fn take_annotations(&self) -> Annotations {
         std::mem::take(&mut self.state().annotations)
     }
