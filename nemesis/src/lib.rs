@@ -1,7 +1,7 @@
 //! Faults as data, schedules of them drawn from a seed, and their injection into a simulation.
 //!
-//! To write your own nemesis, define a [`Nemesis`] that returns a [`Schedule`] of [`Step`]s. Select the built-in nemeses by
-//! name. The modules in the table below are internal.
+//! To write your own nemesis, define a [`Nemesis`] that returns a [`Schedule`] of [`Step`]s. Select the built-in
+//! nemeses by name. The modules in the table below are internal.
 //!
 //! | part | what it is |
 //! |---|---|

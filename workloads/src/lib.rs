@@ -14,8 +14,8 @@
 //! | [`promise`] | the consistency that a history is held to |
 //! | [`outcome()`] | how the history records the end of a call |
 //!
-//! The modules [`read_write`], [`objects`], [`mutex`] and [`queue`] build workloads for a client that you provide. The other
-//! workloads call the example systems. Select them by name, because their modules are internal.
+//! The modules [`read_write`], [`objects`], [`mutex`] and [`queue`] build workloads for a client that you provide. The
+//! other workloads call the example systems. Select them by name, because their modules are internal.
 //!
 //! The workloads, by what their clients use:
 //!
@@ -115,8 +115,8 @@ pub struct Shape {
 ///
 /// # Examples
 ///
-/// The easiest way to define a workload is to adapt an existing one. This workload reads and writes registers with your own
-/// [`Client`], and skips the final reads:
+/// The easiest way to define a workload is to adapt an existing one. This workload reads and writes registers with your
+/// own [`Client`], and skips the final reads:
 ///
 /// ```
 /// use std::time::Duration;

@@ -1,8 +1,8 @@
 //! The runtime for distributed systems that run under netsplit.
 //!
-//! Each node of a system is an async function that takes a [`node::Node`]. The `Node` provides the network, the disk, the clock
-//! and the random number generator, so the same code runs in the simulation and on real sockets. A [`system::System`] gives the
-//! function a name and states the system's guarantees.
+//! Each node of a system is an async function that takes a [`node::Node`]. The `Node` provides the network, the disk,
+//! the clock and the random number generator, so the same code runs in the simulation and on real sockets. A
+//! [`system::System`] gives the function a name and states the system's guarantees.
 //!
 //! | Module | Contents |
 //! |---|---|

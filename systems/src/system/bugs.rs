@@ -41,7 +41,8 @@ const fn line_after(source: &str, marker: &str) -> usize {
     panic!("the source file has no marker comment for this variant");
 }
 
-/// Describes a bug in a file of this crate, or in a file of `netsplit-runtime` that exports its source code as a constant.
+/// Describes a bug in a file of this crate, or in a file of `netsplit-runtime` that exports its source code as a
+/// constant.
 macro_rules! bug {
     ($system:literal, $file:literal, $description:literal) => {
         bug!($system, concat!("systems/src/", $file), include_str!(concat!("../", $file)), $description)

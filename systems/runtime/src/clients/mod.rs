@@ -1,7 +1,7 @@
 //! Typed HTTP clients for the example systems.
 //!
-//! The built-in workloads send their requests through these clients, so a workload can test any system that serves the same
-//! HTTP API. `netsplit-systems` contains the servers and re-exports each client as the system's `client` module.
+//! The built-in workloads send their requests through these clients, so a workload can test any system that serves the
+//! same HTTP API. `netsplit-systems` contains the servers and re-exports each client as the system's `client` module.
 
 pub mod groups;
 pub mod leader;
