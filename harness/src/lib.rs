@@ -1,94 +1,138 @@
-//! netsplit: deploys small distributed systems in a simulated network, breaks it, and decides whether they kept what they
-//! promise.
+//! netsplit runs a distributed system on a simulated network, injects faults, and checks whether the system kept its
+//! consistency guarantees.
 //!
 //! ```text
 //! seed ─▶ plan ─▶ simulate ─▶ history ─▶ checkers ─▶ verdicts ─▶ report
 //! ```
 //!
-//! From the top to the bottom, each of these uses only what stands below it:
-//!
-//! | part | what is in it |
+//! | To do this | Use |
 //! |---|---|
-//! | [`cli`] | the program, a file for each command |
-//! | [`browse`] | the page of all runs of a folder, and the server that shows it |
-//! | [`sweep`] | many runs: the comparison, the planted bugs, campaigns, `#[test]`s |
-//! | [`shrink`] | from a plan to the smallest one that shows the same |
-//! | `lessons` | pages that play runs for people who are new to this |
-//! | [`serve`] | the same nodes on real sockets |
-//! | [`pipeline`] | plan, simulate, judge, report: all stages in a row |
-//! | [`report`] | what people read of a run |
-//! | [`simulate`] | from a plan to a recording: hosts, clients, faults |
-//! | [`capsule`] | the files of a run |
-//! | [`judge`] | from a recording to verdicts |
-//! | [`plan`] | from a seed to a plan: the clients' operations, the faults, schedules by hand |
-//! | [`registry`] | what there is to run, by name |
-//! | `deployment` | what is tested, as all above know it: nodes in Rust, programs, or nodes that speak Maelstrom's protocol |
-//! | [`cluster`] | clusters of real programs, as people describe them |
-//! | [`maelstrom`] | Maelstrom's protocol |
-//! | [`recording`] | what a run leaves behind, its digest, and where two runs differ |
-//! | `builtin` | the tables of systems, workloads and nemeses |
+//! | Write a node and a client | [`prelude`] and [`runtime`] |
+//! | Run an existing `tokio`, `axum` or `reqwest` service | [`drop_in`] |
+//! | Test a system from a `#[test]` | [`test()`] |
+//! | Get the command line for your own system | [`main()`] and [`registry`] |
+//! | Define a workload or a nemesis | [`workloads`] and [`nemesis`] |
+//! | Generate a plan and run it | [`plan`] and [`pipeline`] |
+//! | Run real programs from a config file | [`cluster`] |
+//! | Inspect the result of a run | [`judge`], [`recording`] and [`report`] |
+//! | Replay or shrink a run | [`capsule`] and [`shrink`] |
+//! | Check a history without running anything | [`checker`] |
+//! | Use the example systems | [`systems`] |
 //!
-//! # Your own system
+//! If you only need [`test()`], depend on the `netsplit-testing` crate instead. It has the same [`prelude`], and it does
+//! not compile the example systems or the command line. `netsplit new NAME` creates a crate that uses it.
 //!
-//! A node is a future over a [`Node`](systems::node::Node), a client implements [`workloads::Client`], and a
-//! [`System`](systems::system::System) says what it promises. Then a `#[test]` is [`test()`], and the whole program is [`main()`]
-//! over a [`Registry`](registry::Registry). `netsplit new NAME` writes a crate that has all of it, the one in `template`. A service that
-//! was written for `tokio`, `axum` and `reqwest` runs as it is, on what [`drop_in`] has under these names.
+//! # Example
 //!
-//! **Architecture invariant:** imports go one way, which a test holds. A run is a pure function of its plan; only this package touches files,
-//! threads and real time.
+//! A run is deterministic, so the same plan always produces the same digest.
+//!
+//! ```
+//! use std::time::Duration;
+//!
+//! use netsplit::pipeline::Trial;
+//! use netsplit::plan::{Case, Config};
+//! use netsplit::registry::Registry;
+//!
+//! let config = Config { system: "redis".into(), time_limit: Duration::from_secs(2), ..Config::default() };
+//! let case = Case::draw(7, &config, &Registry::builtin())?;
+//! let (first, second) = (Trial::of(case.clone())?, Trial::of(case)?);
+//! assert_eq!(first.results.digest, second.results.digest);
+//! # Ok::<(), Box<dyn std::error::Error>>(())
+//! ```
 
-mod again;
-pub mod browse;
-mod builtin;
-pub mod capsule;
-pub mod cli;
-pub mod cluster;
-mod date;
-mod deployment;
-mod dialogue;
-#[cfg(test)]
-mod fuzz;
-pub mod judge;
-mod lessons;
-pub mod maelstrom;
-mod notice;
-pub mod pipeline;
-pub mod plan;
-pub mod prelude;
-mod program_output;
-mod real_duration;
-pub mod recording;
-pub mod registry;
-pub mod report;
-pub mod serve;
-pub mod shrink;
-pub mod simulate;
-pub mod sweep;
-mod unknown;
-mod untrusted;
-
-pub use cli::main;
-pub use netsplit_checker as checker;
-pub use netsplit_nemesis as nemesis;
-pub use netsplit_systems as systems;
-pub use netsplit_systems::drop_in;
-pub use netsplit_workloads as workloads;
-pub use sweep::explore::test;
-
-/// The paths of version 0.1.0.
-mod released {
-    pub use crate::capsule as store;
-    pub use crate::cli as program;
-    pub use crate::judge::{convergence, coverage, effects, signature};
-    pub use crate::pipeline as trial;
-    pub use crate::plan::{case, default_mix as suited, schedule, seeds};
-    pub use crate::recording::{digest, transcript};
-    pub use crate::simulate::{direct, redis_kind, redis_server};
-    pub use crate::sweep::{
-        campaign, comparison as matrix, counterexamples as gallery, explore, planted_bugs as zoo, speed, statistics,
-        table as sheet,
-    };
-}
 #[doc(hidden)]
-pub use released::*;
+pub mod browse;
+#[doc(hidden)]
+pub mod cli;
+mod compat;
+#[doc(hidden)]
+pub mod serve;
+
+#[doc(inline)]
+pub use cli::main;
+#[doc(hidden)]
+pub use compat::*;
+pub use netsplit_checker as checker;
+use netsplit_core::{again, date, notice, real_duration, unknown, untrusted};
+pub use netsplit_nemesis as nemesis;
+pub use netsplit_runtime as runtime;
+pub use netsplit_runtime::drop_in;
+pub use netsplit_systems as systems;
+pub use netsplit_testing::explore::{Exploration, Explored, Found, test};
+pub use netsplit_testing::prelude;
+pub use netsplit_workloads as workloads;
+
+// Each module below lists its supported items. The hidden glob keeps the module's other released paths working.
+
+/// Reads a capsule, which is the file that contains everything needed to replay a run.
+pub mod capsule {
+    #[doc(hidden)]
+    pub use netsplit_core::capsule::*;
+    pub use netsplit_core::capsule::{BadCapsule, Capsule, write_capsule};
+}
+
+/// Reads a config file for real programs. Pass the result to [`Registry::with_cluster`](registry::Registry::with_cluster).
+pub mod cluster {
+    #[doc(hidden)]
+    pub use netsplit_programs::cluster::*;
+    pub use netsplit_programs::cluster::{BadFile, NotAllowed, ProgramCluster, read};
+}
+
+/// The verdicts of a run.
+pub mod judge {
+    pub use netsplit_core::judge::signature::Signature;
+    #[doc(hidden)]
+    pub use netsplit_core::judge::*;
+    pub use netsplit_core::judge::{Effect, Judged, Overall, Results, judge};
+}
+
+/// Runs a plan and checks the result in one step.
+pub mod pipeline {
+    pub use netsplit_core::pipeline::Trial;
+}
+
+/// Generates a plan, which contains every operation, fault and latency of a run.
+pub mod plan {
+    pub use netsplit_core::plan::case::Case;
+    #[doc(hidden)]
+    pub use netsplit_core::plan::*;
+    pub use netsplit_core::plan::{BadConfig, CLIENTS, Config, Latency, LinkLatency, Plan, RedisKind, schedule};
+}
+
+/// The history, network traffic and logs of a run.
+pub mod recording {
+    #[doc(hidden)]
+    pub use netsplit_core::recording::*;
+    pub use netsplit_core::recording::{EarlyEnd, Exit, Mistake, Panicked, Reading, Recording, Stuck};
+}
+
+/// Looks up systems, workloads and nemeses by name.
+pub mod registry {
+    pub use netsplit_core::registry::{NEMESES, NotServed, Registry, Unknown, WORKLOADS};
+    pub use netsplit_systems::catalog::{SYSTEMS, WEAKENED};
+
+    #[doc(hidden)]
+    pub use crate::compat::registry_aliases::*;
+}
+
+/// Renders a run as HTML, Markdown or terminal text.
+pub mod report {
+    #[doc(hidden)]
+    pub use netsplit_report::*;
+    pub use netsplit_report::{Frequency, Paper, Report};
+}
+
+/// Reduces a failing plan to a minimal example.
+pub mod shrink {
+    #[doc(hidden)]
+    pub use netsplit_core::shrink::*;
+    pub use netsplit_core::shrink::{Failed, Options, Shrunk, Size, shrink};
+}
+
+/// Executes a plan without checking the result, or injects faults into your own turmoil simulation.
+pub mod simulate {
+    #[doc(hidden)]
+    pub use netsplit_core::simulate::*;
+    pub use netsplit_core::simulate::{NoPrograms, NoRun, run};
+    pub use netsplit_testing::direct;
+}

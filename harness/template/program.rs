@@ -1,4 +1,5 @@
-//! The `netsplit` command line for this crate's system. For example: `cargo run --example netsplit -- run --seed 0..20`.
+//! The `netsplit` command line for this crate's system. For example:
+//! `cargo run --features cli --example netsplit -- run --seed 0..20`.
 
 use std::process::ExitCode;
 

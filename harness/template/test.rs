@@ -7,7 +7,7 @@ use own_system::{REGISTER, WORKLOAD};
 /// This test expects to find the bug. After you fix the bug, call `run()` instead of `explore()` and delete the lines below that call.
 #[test]
 fn a_read_from_one_node_can_be_stale() {
-    let exploration = netsplit::test(&REGISTER).workload(&WORKLOAD).nemesis("partition");
+    let exploration = netsplit_testing::test(&REGISTER).workload(&WORKLOAD).nemesis("partition");
     let explored = exploration.time_limit(Duration::from_secs(10)).seeds(0..20).explore();
     let found = explored.found.expect("some seed reads from a node that missed a write");
     println!("{found}");

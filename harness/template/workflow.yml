@@ -23,10 +23,10 @@ jobs:
           persist-credentials: false
           # Lets the summary list the commits since the previous night.
           fetch-depth: 100
-      - run: cargo build --release --example netsplit
+      - run: cargo build --release --features cli --example netsplit
       - name: Run fixed seeds
         if: github.event_name == 'pull_request'
-        run: cargo run --release --example netsplit -- campaign --name quick --seeds 0..8 --out campaign
+        run: cargo run --release --features cli --example netsplit -- campaign --name quick --seeds 0..8 --out campaign
       - name: Download the previous night's results
         id: last
         if: github.event_name != 'pull_request'
@@ -41,7 +41,7 @@ jobs:
         env:
           SINCE: ${{ steps.last.outputs.since }}
         run: |
-          cargo run --release --example netsplit -- campaign --name nightly --seeds "$((GITHUB_RUN_ID * 100000)).." --budget 30m \
+          cargo run --release --features cli --example netsplit -- campaign --name nightly --seeds "$((GITHUB_RUN_ID * 100000)).." --budget 30m \
             --out campaign ${SINCE:+--since "$SINCE"}
       - uses: actions/upload-artifact@v7
         if: always()

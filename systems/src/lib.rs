@@ -26,11 +26,13 @@
 //! | [`map_reduce`] | word counts, in chunks |
 //! | [`groups`], [`registry`] | process groups, and global names |
 //! | [`supervisor`] | named processes that run once somewhere in the cluster, and go on elsewhere when their node dies |
+//! | [`catalog`] | the list of all systems, which the harness finds at link time |
 //! | [`planted`] | systems with bugs that the harness itself must find or survive |
 //!
 //! **Architecture invariant:** a node knows nothing of tests, seeds or faults. Its randomness, clock, disk and links come in
 //! with [`node::Node`].
 
+pub mod catalog;
 mod compat;
 pub mod groups;
 pub mod hash_ring;

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use maud::{Markup, html};
 
-use crate::lessons;
+use netsplit_compare::lessons;
 
 /// Something to find out alone, with an answer to compare with one's own.
 struct Exercise {

@@ -15,7 +15,7 @@ use crate::judge::Overall;
 use crate::report::count;
 use crate::report::layout::table::{self, Column};
 use crate::report::layout::{Page, TABLE_SCRIPT};
-use crate::sweep::comparison::page::ANALYSES;
+use netsplit_compare::comparison::page::ANALYSES;
 
 /// The name of the index as a file.
 pub const FILE: &str = "index.html";

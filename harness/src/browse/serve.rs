@@ -22,9 +22,9 @@ use super::index;
 use super::inside::inside;
 use super::question::Question;
 use super::runs::{REPORT, Runs};
-use crate::lessons;
 use crate::report::layout::{TABLE_SCRIPT, policy};
 use crate::untrusted;
+use netsplit_compare::lessons;
 
 /// A socket of this machine that nobody else can reach, and the address of its page; port 0 takes any that is free.
 pub async fn listen(port: u16) -> io::Result<(TcpListener, SocketAddr)> {
@@ -102,7 +102,7 @@ fn absent() -> Response {
 
 fn page(bytes: Vec<u8>, may_ask: bool) -> Response {
     let scripts =
-        [crate::report::SCRIPTS, &[TABLE_SCRIPT, crate::sweep::comparison::page::SCRIPT, lessons::SCRIPT]].concat();
+        [crate::report::SCRIPTS, &[TABLE_SCRIPT, netsplit_compare::comparison::page::SCRIPT, lessons::SCRIPT]].concat();
     let headers = [
         (header::CONTENT_TYPE, "text/html; charset=utf-8".to_owned()),
         (header::CONTENT_SECURITY_POLICY, format!("{}; frame-ancestors 'none'", policy(&scripts, may_ask))),

@@ -5,7 +5,7 @@ use indicatif::{ProgressBar, ProgressStyle};
 use super::interrupt;
 use crate::report::count;
 use crate::shrink::Size;
-use crate::sweep::jobs::Jobs;
+use netsplit_campaign::jobs::Jobs;
 
 /// The bar of so many runs; a single one has none.
 pub(super) fn progress(total: u64) -> ProgressBar {

@@ -5,8 +5,8 @@ use super::output::say;
 use super::planted_bugs::tell_rows;
 use crate::plan::Config;
 use crate::registry::Registry;
-use crate::sweep::speed::Speed;
-use crate::sweep::table::Table;
+use netsplit_campaign::table::Table;
+use netsplit_compare::speed::Speed;
 
 /// Arguments of `bench`.
 #[derive(clap::Args)]

@@ -8,10 +8,10 @@ use super::output::{say, say_finding};
 use super::{Failure, interrupt, named_run, replay};
 use crate::capsule::capsule_of;
 use crate::registry::Registry;
-use crate::sweep::campaign::commits;
-use crate::sweep::campaign::outcome::Outcome;
-use crate::sweep::campaign::regressions;
 use crate::untrusted;
+use netsplit_campaign::commits;
+use netsplit_campaign::outcome::Outcome;
+use netsplit_campaign::regressions;
 
 const EXAMPLES: &str = "\
 Examples:

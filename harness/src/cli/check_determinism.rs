@@ -20,7 +20,7 @@ use crate::pipeline::Trial;
 use crate::plan::Plan;
 use crate::plan::case::Case;
 use crate::registry::Registry;
-use crate::sweep::jobs::Jobs;
+use netsplit_campaign::jobs::Jobs;
 use serde_json::json;
 
 /// The hidden command that one of the two processes is.

@@ -15,12 +15,12 @@ use crate::cluster::ready_made::ReadyMade;
 use crate::plan::LinkLatency;
 use crate::registry::Registry;
 use crate::report::count;
-use crate::sweep::compare::page::{self, Example};
-use crate::sweep::compare::profile::{Anomaly, Profile, Source};
-use crate::sweep::compare::{Experiment, Settings, Subject, tables};
-use crate::sweep::comparison::counterexamples;
-use crate::sweep::jobs::Halted;
 use crate::untrusted::quoted;
+use netsplit_campaign::jobs::Halted;
+use netsplit_compare::compare::page::{self, Example};
+use netsplit_compare::compare::profile::{Anomaly, Profile, Source};
+use netsplit_compare::compare::{Experiment, Settings, Subject, tables};
+use netsplit_compare::comparison::counterexamples;
 
 const EXAMPLES: &str = "\
 Examples:

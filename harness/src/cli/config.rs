@@ -243,10 +243,11 @@ impl Source {
     /// The load of a case that it drew, in lines; none where all seeds have the same.
     pub(super) fn load(&self, case: &Case) -> Vec<String> {
         let deployment = case.deployment();
+        let Some(server) = deployment.server() else { return Vec::new() };
         let Config { clients, rate, .. } = self.config(case.seed);
         let asked = format!("{}, {} per second", count(clients, "client"), count(rate as usize, "operation"));
-        let keys = deployment.keys(case.workload, case.seed).map(|keys| keys.to_string());
-        deployment.varies_load().then_some(asked).into_iter().chain(keys).collect()
+        let keys = server.keys(case.workload, case.seed).map(|keys| keys.to_string());
+        std::iter::once(asked).chain(keys).collect()
     }
 
     /// The case of `seed`.
@@ -262,7 +263,7 @@ impl Source {
     pub(super) fn by_hand(&self, case: &Case) -> String {
         // Only a swarm is drawn from beyond what a system tolerates.
         let flags = Config { beyond: false, ..self.config(case.seed) }.flags(&self.registry);
-        let (system, workload) = (case.deployment().flags(case.system.name), case.workload.name);
+        let (system, workload) = (case.system_flags(case.system.name), case.workload.name);
         format!("netsplit run {system} --schedule FILE --workload {workload}{flags} --seed {}", case.seed)
     }
 }

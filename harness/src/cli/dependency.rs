@@ -43,16 +43,24 @@ impl Dependency {
         })
     }
 
-    /// As the value of `netsplit` in a manifest.
+    /// Returns the source of `netsplit-testing` that belongs to this source of `netsplit`.
+    pub(super) fn testing_crate(&self) -> Dependency {
+        match self {
+            Dependency::Folder(folder) => Dependency::Folder(folder.join("testing")),
+            Dependency::Git { .. } | Dependency::Registry(_) => self.clone(),
+        }
+    }
+
+    /// Returns the keys that select this source in a dependency's inline table, such as `git = "URL", tag = "v1"`.
     pub(super) fn in_manifest(&self) -> String {
         let quoted = |text: &str| toml::Value::from(text).to_string();
         match self {
-            Dependency::Folder(folder) => format!("{{ path = {} }}", quoted(&folder.display().to_string())),
-            Dependency::Git { url, at: None } => format!("{{ git = {} }}", quoted(url)),
+            Dependency::Folder(folder) => format!("path = {}", quoted(&folder.display().to_string())),
+            Dependency::Git { url, at: None } => format!("git = {}", quoted(url)),
             Dependency::Git { url, at: Some((kind, name)) } => {
-                format!("{{ git = {}, {kind} = {} }}", quoted(url), quoted(name))
+                format!("git = {}, {kind} = {}", quoted(url), quoted(name))
             }
-            Dependency::Registry(version) => quoted(version),
+            Dependency::Registry(version) => format!("version = {}", quoted(version)),
         }
     }
 }
@@ -110,9 +118,9 @@ mod tests {
     fn what_cargo_noted_of_an_installation_is_what_the_new_crate_depends_on() {
         let in_manifest = |package: &str| source(package).map(|source| source.in_manifest());
         let git = "netsplit 0.2.0 (git+https://git.example/netsplit?branch=main#1a2b3c)";
-        assert_eq!(in_manifest(git).as_deref(), Some(r#"{ git = "https://git.example/netsplit", rev = "1a2b3c" }"#));
+        assert_eq!(in_manifest(git).as_deref(), Some(r#"git = "https://git.example/netsplit", rev = "1a2b3c""#));
         let registry = "netsplit 0.2.0 (registry+https://github.com/rust-lang/crates.io-index)";
-        assert_eq!(in_manifest(registry).as_deref(), Some(r#""0.2.0""#));
+        assert_eq!(in_manifest(registry).as_deref(), Some(r#"version = "0.2.0""#));
         for other in
             ["netsplit-cli 1.0.0 (registry+https://x)", "netsplit 0.2.0 (path+file:///nowhere/at/all)", "netsplit"]
         {
@@ -130,7 +138,7 @@ mod tests {
         assert!(Dependency::named("/").is_err_and(|reason| reason.contains("Cargo.toml")));
         assert_eq!(
             Dependency::named("https://git.example/x").unwrap().in_manifest(),
-            r#"{ git = "https://git.example/x" }"#
+            r#"git = "https://git.example/x""#
         );
     }
 }

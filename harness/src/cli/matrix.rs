@@ -13,17 +13,17 @@ use super::planted_bugs::write;
 use super::{Failure, cores, interrupt, make_folder, say, unwritten};
 use crate::browse::index;
 use crate::cluster;
-use crate::lessons;
 use crate::plan::LinkLatency;
 use crate::registry::Registry;
-use crate::sweep::NotRun;
-use crate::sweep::cell::RunSize;
-use crate::sweep::comparison::aggregate::Aggregate;
-use crate::sweep::comparison::{Scope, counterexamples, describe, gallery, literature, messages, page, stored};
-use crate::sweep::jobs::Halted;
-use crate::sweep::servers::describe as of_servers;
-use crate::sweep::table::Table;
 use crate::untrusted::quoted;
+use netsplit_campaign::NotRun;
+use netsplit_campaign::cell::RunSize;
+use netsplit_campaign::jobs::Halted;
+use netsplit_campaign::table::Table;
+use netsplit_compare::comparison::aggregate::Aggregate;
+use netsplit_compare::comparison::{Scope, counterexamples, describe, gallery, literature, messages, page, stored};
+use netsplit_compare::lessons;
+use netsplit_compare::servers::describe as of_servers;
 
 const EXAMPLES: &str = "\
 For a short comparison of a few systems, use `netsplit compare`.

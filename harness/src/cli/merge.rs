@@ -5,8 +5,8 @@ use std::path::PathBuf;
 use super::campaign::kept;
 use super::campaign::outputs::{self, Outputs};
 use super::{Failure, cores, interrupt};
-use crate::sweep::campaign::merge;
-use crate::sweep::jobs::Jobs;
+use netsplit_campaign::jobs::Jobs;
+use netsplit_campaign::merge;
 
 const EXAMPLES: &str = "\
 Example:

@@ -50,9 +50,9 @@ use crate::capsule;
 use crate::judge::{HARNESS_FAILED, worst};
 use crate::notice;
 use crate::registry::Registry;
-use crate::sweep::NotRun;
-use crate::sweep::campaign::{CampaignError, worker};
-use crate::sweep::jobs::Halted;
+use netsplit_campaign::NotRun;
+use netsplit_campaign::jobs::Halted;
+use netsplit_campaign::{CampaignError, worker};
 use output::{say, say_finding, warn};
 
 /// Wrong use: arguments, or a file that does not parse.
@@ -240,7 +240,7 @@ fn run_command(registry: &Registry) -> ExitCode {
         Command::Serve(arguments) => serve::serve(&arguments, registry),
         Command::Guard(arguments) => serve::guard(&arguments),
         Command::Campaign(arguments) => campaign::campaign(&arguments, registry),
-        Command::Worker => crate::sweep::campaign::serve::serve(registry),
+        Command::Worker => netsplit_campaign::serve::serve(registry),
         Command::Merge(arguments) => merge::merge(&arguments),
         Command::Bisect(arguments) => bisect::bisect(&arguments, registry),
         Command::Matrix(arguments) => matrix::matrix(&arguments, registry),

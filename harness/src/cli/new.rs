@@ -31,11 +31,15 @@ pub(super) struct Arguments {
 const NAME: &str = "own-system";
 
 /// What stands in the template's manifest for the crate `netsplit`.
-const SOURCE: &str = "{ path = \"..\" }";
+const SOURCE: &str = "path = \"..\"";
+
+/// The source of the crate `netsplit-testing` in the template's manifest.
+const TESTING_SOURCE: &str = "path = \"../testing\"";
 
 /// Names of the language and of crates that every crate knows.
 const TAKEN: &[&str] = &[
     "netsplit",
+    "netsplit-testing",
     "test",
     "core",
     "std",
@@ -122,12 +126,13 @@ pub(super) fn new(arguments: &Arguments) -> Result<u8, Failure> {
     say(&format!("created {name}: a replicated register with a deliberate bug, and a test that finds the bug"));
     say(&format!("uses    netsplit from {netsplit}"));
     say(&format!("test    cd {name} && cargo test -- --nocapture"));
-    say(&format!("explore cd {name} && cargo run --example netsplit -- run --seed 0..20"));
+    say(&format!("explore cd {name} && cargo run --features cli --example netsplit -- run --seed 0..20"));
     Ok(0)
 }
 
 fn of(text: &str, name: &str, netsplit: &Dependency) -> String {
     text.replace(SOURCE, &netsplit.in_manifest())
+        .replace(TESTING_SOURCE, &netsplit.testing_crate().in_manifest())
         .replace(NAME, name)
         .replace(&NAME.replace('-', "_"), &name.replace('-', "_"))
 }

@@ -11,12 +11,12 @@ use super::bar::with_bar;
 use super::output::{self, say};
 use super::{Failure, cores, interrupt, make_folder, unwritten};
 use crate::registry::Registry;
-use crate::sweep::NotRun;
-use crate::sweep::jobs::{Halted, Jobs};
-use crate::sweep::planted_bugs::bugs::{BUGS, Bug};
-use crate::sweep::planted_bugs::describe;
-use crate::sweep::planted_bugs::{self, Runs};
-use crate::sweep::table::Table;
+use netsplit_campaign::NotRun;
+use netsplit_campaign::jobs::{Halted, Jobs};
+use netsplit_campaign::table::Table;
+use netsplit_compare::planted_bugs::bugs::{BUGS, Bug};
+use netsplit_compare::planted_bugs::describe;
+use netsplit_compare::planted_bugs::{self, Runs};
 
 const EXAMPLES: &str = "Examples:
   Test each buggy variant with 12 seeds, without shrinking failures:

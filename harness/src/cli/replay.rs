@@ -16,7 +16,7 @@ use crate::plan::{Plan, RedisKind};
 use crate::recording::Recording;
 use crate::registry::Registry;
 use crate::simulate::{redis_server, require_engine};
-use crate::sweep::campaign::regressions::{self, Kept};
+use netsplit_campaign::regressions::{self, Kept};
 use serde_json::json;
 
 /// Arguments of `replay`.
@@ -209,7 +209,7 @@ pub(super) fn check_repeats(path: &Path, registry: &Registry) -> Result<(), Fail
 
 /// Says it when the run may be another one, since its programs are.
 pub(super) fn tell_other_programs(capsule: &Capsule, case: &Case) {
-    let mut here = case.deployment().identity();
+    let mut here = case.plan.cluster.as_ref().map(cluster::ProgramCluster::identity).unwrap_or_default();
     here.extend(cluster::digests(capsule.files.keys().map(Path::new)));
     let recorded = capsule.programs.iter().chain(&capsule.files);
     let recorded = recorded.map(|(name, digest)| (name.clone(), digest.clone())).collect();

@@ -13,6 +13,7 @@ use super::{Failure, HARNESS_FAILED, cores, interrupt, make_folder, smallest, te
 use serde_json::json;
 
 use crate::capsule::{self, Capsule, Reports};
+use crate::cluster::ProgramCluster;
 use crate::judge::coverage::Coverage;
 use crate::judge::hint::hint;
 use crate::judge::signature::Signature;
@@ -24,8 +25,9 @@ use crate::recording::log;
 use crate::registry::Registry;
 use crate::report::words::about;
 use crate::simulate::{NoPrograms, NoRun, Unfinished, redis_server, require_engine};
-use crate::sweep::jobs::Jobs;
 use crate::untrusted::{escaped, shown};
+use netsplit_campaign::jobs::Jobs;
+use netsplit_core::deployment::Server;
 
 const EXAMPLES: &str = "\
 Examples:
@@ -150,7 +152,7 @@ impl Batch<'_> {
         let total = seeds.end - seeds.start;
         let varies = total > 1 && source.varies();
         say(&header(&first, varies, seeds));
-        let timeouts = first.deployment().timeouts().unwrap_or_default();
+        let timeouts = first.deployment().server().map(Server::timeouts).unwrap_or_default();
         if is_verbose() && !timeouts.is_empty() {
             let timeouts: Vec<String> = timeouts.iter().map(|timeout| format!("{} s", timeout.as_secs_f64())).collect();
             say(&format!("timeouts    {}", timeouts.join(", ")));
@@ -247,7 +249,7 @@ fn write(trial: &Trial, folder: &Path, redis_version: Option<&str>, keeps_all: b
     let mut files = capsule::files(&capsule, recording, results, Reports::default())?;
     files.retain(|(name, _)| KEPT.contains(name));
     capsule::write(folder, &files)?;
-    case.deployment().remember();
+    case.plan.cluster.iter().for_each(ProgramCluster::remember);
     capsule::point_latest(folder)
 }
 

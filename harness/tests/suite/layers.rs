@@ -1,4 +1,4 @@
-//! The folders of `harness/src` stand one above the other: imports go one way.
+//! Checks the layering of the harness: the dependencies between its crates, and the imports inside each crate.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -21,8 +21,9 @@ fn named(source: &str) -> BTreeSet<String> {
     after.map(name).filter(|name| !name.is_empty()).collect()
 }
 
-fn imports() -> Imports {
-    let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
+/// Returns the imports of the crate in `directory`, which is relative to `harness/`.
+fn imports(directory: &str) -> Imports {
+    let source = Path::new(env!("CARGO_MANIFEST_DIR")).join(directory).join("src");
     let mut imports = Imports::new();
     for path in files(&source).into_iter().filter(|path| path.extension().is_some_and(|extension| extension == "rs")) {
         let inside =
@@ -40,25 +41,66 @@ fn imports() -> Imports {
     imports
 }
 
+/// Returns the netsplit crates that the crate in `directory` depends on outside its tests, without their common prefix.
+fn dependencies(directory: &str) -> BTreeSet<String> {
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(directory).join("Cargo.toml");
+    let manifest = fs::read_to_string(path).expect("the crate has a manifest");
+    let manifest: toml::Table = manifest.parse().expect("the manifest is valid TOML");
+    let names = manifest["dependencies"].as_table().expect("the dependencies are a table").keys();
+    names.filter_map(|name| name.strip_prefix("netsplit")).map(|name| name.trim_start_matches('-').to_owned()).collect()
+}
+
+#[test]
+fn each_crate_depends_only_on_the_layers_below_it() {
+    const FOUNDATION: [&str; 5] = ["checker", "runtime", "nemesis", "workloads", "processes"];
+    let layers: [(&str, &[&str]); 8] = [
+        ("../nemesis", &[]),
+        ("../workloads", &[]),
+        ("core", &[]),
+        ("programs", &["core"]),
+        ("report", &["core"]),
+        ("testing", &["core", "programs", "report"]),
+        ("campaign", &["core", "programs", "report"]),
+        ("compare", &["core", "programs", "report", "campaign", "systems"]),
+    ];
+    for (directory, allowed) in layers {
+        let dependencies = dependencies(directory);
+        assert!(dependencies.contains("runtime"), "{directory}: {dependencies:?}");
+        for name in dependencies.iter().map(String::as_str) {
+            assert!(FOUNDATION.contains(&name) || allowed.contains(&name), "`{directory}` must not depend on `{name}`");
+        }
+    }
+}
+
 #[test]
 fn imports_between_the_folders_go_one_way() {
-    let mut above = imports();
-    let all = above.clone();
-    assert!(all["cli"].contains("plan") && all["plan"].contains("deployment"), "{all:?}");
-    while !above.is_empty() {
-        let is_below = |named: &BTreeSet<String>| !named.iter().any(|name| above.contains_key(name));
-        let below: Vec<String> =
-            above.iter().filter(|(_, named)| is_below(named)).map(|(top, _)| top.clone()).collect();
-        assert!(!below.is_empty(), "these import one another in a circle: {above:?}");
-        above.retain(|top, _| !below.contains(top));
+    let (facade, core) = (imports("."), imports("core"));
+    assert!(facade["cli"].contains("plan") && core["plan"].contains("deployment"), "{facade:?} {core:?}");
+    for mut above in [facade, core, imports("programs"), imports("compare"), imports("testing")] {
+        while !above.is_empty() {
+            let is_below = |named: &BTreeSet<String>| !named.iter().any(|name| above.contains_key(name));
+            let below: Vec<String> =
+                above.iter().filter(|(_, named)| is_below(named)).map(|(top, _)| top.clone()).collect();
+            assert!(!below.is_empty(), "these import one another in a circle: {above:?}");
+            above.retain(|top, _| !below.contains(top));
+        }
     }
 }
 
 #[test]
 fn only_deployments_know_which_kinds_there_are() {
-    let all = imports();
-    for (top, named) in &all {
-        let may = ["cli", "deployment", "cluster"].contains(&top.as_str());
-        assert!(may || !named.contains("maelstrom"), "`{top}` imports `maelstrom`; use a `Deployment` method instead");
+    let root = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let allowed = [root.join("src/cli"), root.join("src/compat.rs"), root.join("core/src/cluster")];
+    for directory in ["src", "core/src", "report/src", "testing/src", "campaign/src", "compare/src"] {
+        for path in files(&root.join(directory)) {
+            let is_exempt = allowed.iter().any(|allowed| path.starts_with(allowed));
+            let is_test = path.strip_prefix(root).is_ok_and(|path| path.iter().any(|part| part == "tests"));
+            if !is_exempt && !is_test && path.extension().is_some_and(|extension| extension == "rs") {
+                let source = fs::read_to_string(&path).expect("source is text");
+                let code = source.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
+                let path = path.display();
+                assert!(!code.contains("::maelstrom"), "{path} imports `maelstrom`; use a `Deployment` method instead");
+            }
+        }
     }
 }

@@ -8,7 +8,7 @@ use std::path::Path;
 use crate::program::{ended, ended_with, netsplit};
 
 const PYTHON: &str = "/usr/bin/python3";
-const NODE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/src/maelstrom/tests/node.py");
+const NODE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/programs/src/maelstrom/tests/node.py");
 
 #[test]
 fn a_lost_broadcast_is_replayed_and_reduced_to_one_cut_one_broadcast_and_one_read() {

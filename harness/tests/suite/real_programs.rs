@@ -79,7 +79,7 @@ inbox = next(line for line in wire.makefile("rb") if line.startswith(b"PUB")).sp
 wire.send(2 * (b'MSG %s 1 9\r\n{"seq":1}\r\n' % inbox))
 client.wait()
 "#;
-    let client = concat!(env!("CARGO_MANIFEST_DIR"), "/src/cluster/ready_made/nats.py");
+    let client = concat!(env!("CARGO_MANIFEST_DIR"), "/programs/src/cluster/ready_made/nats.py");
     let said = program::ended(std::process::Command::new("/usr/bin/python3").args(["-c", server, client])).stdout;
     assert_eq!(said.lines().map(|line| line.contains("\"ok\"")).collect::<Vec<_>>(), [true, false], "{said}");
 }

@@ -69,13 +69,18 @@ fn new_writes_a_crate_that_takes_netsplit_from_where_it_is_and_never_over_anythi
     assert_eq!(manifest["package"]["name"].as_str(), Some("my-store"));
     let dependency = manifest["dependencies"]["netsplit"]["path"].as_str().expect("the dependency has a path");
     assert_eq!(Path::new(dependency).canonicalize().ok(), Path::new(harness).canonicalize().ok());
+    assert_eq!(manifest["dependencies"]["netsplit"]["optional"].as_bool(), Some(true));
+    let testing = manifest["dependencies"]["netsplit-testing"]["path"].as_str().expect("the dependency has a path");
+    assert_eq!(Path::new(testing), Path::new(dependency).join("testing"));
     assert!(text("my-store/tests/register.rs").contains("use my_store::{REGISTER, WORKLOAD};"));
     assert_eq!(text("my-store/src/lib.rs"), include_str!("../../template/lib.rs"));
     let workflow = text("my-store/.github/workflows/netsplit.yml");
     assert!(workflow.starts_with("# Chaos tests of my-store.") && workflow.contains("--example netsplit -- campaign"));
     assert!(!folder.path().join("my-store/.cargo").exists(), "no flag is needed");
     assert_eq!(new("from-git", "https://git.example/netsplit"), 0);
-    assert!(text("from-git/Cargo.toml").contains("netsplit = { git = \"https://git.example/netsplit\" }"));
+    let manifest = text("from-git/Cargo.toml");
+    assert!(manifest.contains("netsplit = { git = \"https://git.example/netsplit\", optional = true }"));
+    assert!(manifest.contains("netsplit-testing = { git = \"https://git.example/netsplit\" }"));
     for refused in ["my-store", "../my-store", "Store", ""] {
         assert_eq!(new(refused, harness), 64, "{refused}");
     }

@@ -22,6 +22,8 @@
 #[doc(hidden)]
 pub mod annotations;
 #[doc(hidden)]
+#[doc(hidden)]
+pub mod catalog;
 pub mod clients;
 mod compat;
 pub mod drop_in;

@@ -3,26 +3,7 @@
 //! A marker comment precedes the line of each bug. The line numbers are computed from these markers at compile time, so
 //! they cannot become outdated, and a missing marker is a compile error.
 
-/// The deliberate bug of a buggy variant.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct DeliberateBug {
-    /// The name of the variant.
-    pub system: &'static str,
-    /// The bug and its possible effect. The text starts in lowercase and has no final period.
-    pub description: &'static str,
-    /// The source file, relative to the root of the repository.
-    pub path: &'static str,
-    /// The line of code at which the variant differs from the correct implementation, starting at 1.
-    pub line: usize,
-}
-
-impl DeliberateBug {
-    /// Returns the bug of the built-in variant with this name, or `None` for any other system.
-    pub fn of(system: &str) -> Option<&'static DeliberateBug> {
-        BUGS.iter().find(|bug| bug.system == system)
-    }
-}
+pub use netsplit_runtime::catalog::DeliberateBug;
 
 /// Returns the number of the line that follows `marker`.
 const fn line_after(source: &str, marker: &str) -> usize {
@@ -57,7 +38,8 @@ macro_rules! bug {
     };
 }
 
-static BUGS: &[DeliberateBug] = &[
+/// The deliberate bug of each buggy variant.
+pub(crate) static BUGS: &[DeliberateBug] = &[
     bug!(
         "cache-fill-race",
         "shortener/cached/broadcast.rs",

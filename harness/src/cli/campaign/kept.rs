@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 use super::super::{Failure, say};
 use crate::registry::Registry;
 use crate::report::count;
-use crate::sweep::campaign::accepted::{self, Accepted};
-use crate::sweep::campaign::regressions::{self, FOLDER, Kept};
+use netsplit_campaign::accepted::{self, Accepted};
+use netsplit_campaign::regressions::{self, FOLDER, Kept};
 
 /// The folder of the kept capsules; `None` if none was named, and there is none of the usual name.
 pub(super) fn folder(named: Option<&Path>) -> Result<Option<PathBuf>, Failure> {

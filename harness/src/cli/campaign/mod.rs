@@ -10,15 +10,15 @@ use super::config::registry_of;
 use super::{Failure, cores, interrupt, say};
 use crate::registry::Registry;
 use crate::report::count;
-use crate::sweep::campaign::CampaignError;
-use crate::sweep::campaign::file::CampaignOptions;
-use crate::sweep::campaign::folder;
-use crate::sweep::campaign::run::{Campaign, Event};
-use crate::sweep::campaign::shard::{Shard, matrix_job};
-use crate::sweep::campaign::spec::Spec;
-use crate::sweep::jobs::Jobs;
 use crate::unknown::line_of_string;
 use crate::untrusted;
+use netsplit_campaign::CampaignError;
+use netsplit_campaign::file::CampaignOptions;
+use netsplit_campaign::folder;
+use netsplit_campaign::jobs::Jobs;
+use netsplit_campaign::run::{Campaign, Event};
+use netsplit_campaign::shard::{Shard, matrix_job};
+use netsplit_campaign::spec::Spec;
 use progress::Progress;
 
 const EXAMPLES: &str = "\

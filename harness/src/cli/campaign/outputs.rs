@@ -10,11 +10,11 @@ use crate::again::Caller;
 use crate::cli::output::{self, say, say_finding};
 use crate::cli::{Failure, unwritten};
 use crate::report::count;
-use crate::sweep::campaign::github::Artifact;
-use crate::sweep::campaign::outcome::Outcome;
-use crate::sweep::campaign::regressions::Kept;
-use crate::sweep::campaign::run::Event;
-use crate::sweep::campaign::{github, summary};
+use netsplit_campaign::github::Artifact;
+use netsplit_campaign::outcome::Outcome;
+use netsplit_campaign::regressions::Kept;
+use netsplit_campaign::run::Event;
+use netsplit_campaign::{github, summary};
 
 /// How a campaign is reported beyond its folder and the terminal.
 #[derive(Clone, Debug, clap::Args)]

@@ -7,8 +7,8 @@ use indicatif::{ProgressBar, ProgressStyle};
 
 use super::super::say;
 use crate::report::count;
-use crate::sweep::campaign::record::{Ended, RunRecord};
-use crate::sweep::campaign::spec::Spec;
+use netsplit_campaign::record::{Ended, RunRecord};
+use netsplit_campaign::spec::Spec;
 
 /// Where there is no terminal, a line says how far it is so often.
 const TELL_EVERY: Duration = Duration::from_mins(1);
@@ -108,8 +108,31 @@ fn now() -> Instant {
 
 #[cfg(test)]
 mod tests {
+    use netsplit_campaign::shard::Shard;
+    use netsplit_campaign::spec::{Cell, Limits, MARK, RunSize};
+
     use super::*;
-    use crate::sweep::campaign::tests::spec;
+
+    /// So many cells and seeds, and a canary of seven runs.
+    fn spec(cells: usize, seeds: u64) -> Spec {
+        let cell =
+            |number| Cell { system: "redis".into(), workload: "register".into(), nemesis: format!("nemesis-{number}") };
+        Spec {
+            what: MARK.into(),
+            netsplit: "0.0.0".into(),
+            name: "test".into(),
+            cells: (0..cells).map(cell).collect(),
+            cluster: None,
+            size: RunSize { nodes: 3, clients: 2, length_ms: 1000, rate: 10, ..RunSize::default() },
+            first_seed: 100,
+            seeds: Some(seeds),
+            budget_seconds: None,
+            shard: Shard::default(),
+            canary_runs: 7,
+            limits: Limits { seconds: 60, memory_mib: 1024 },
+            candidates: 10,
+        }
+    }
 
     #[test]
     fn the_rate_is_that_of_the_runs_since_it_began_and_the_time_left_is_what_ends_first() {

@@ -12,14 +12,14 @@ use crate::cli::planted_bugs::write;
 use crate::cli::replay::rerun;
 use crate::cli::{Failure, say, unwritten};
 use crate::judge::signature::Signature;
-use crate::lessons;
 use crate::registry::Registry;
 use crate::report::{Frequency, count};
 use crate::shrink::with_experiments;
-use crate::sweep::cell::Cell;
-use crate::sweep::comparison::aggregate::Aggregate;
-use crate::sweep::comparison::{Scope, counterexamples, describe, messages, stored};
-use crate::sweep::table::{Row, Table};
+use netsplit_campaign::cell::Cell;
+use netsplit_campaign::table::{Row, Table};
+use netsplit_compare::comparison::aggregate::Aggregate;
+use netsplit_compare::comparison::{Scope, counterexamples, describe, messages, stored};
+use netsplit_compare::lessons;
 
 /// What is committed.
 struct Committed {

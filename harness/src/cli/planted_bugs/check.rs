@@ -7,10 +7,10 @@ use super::{Arguments, TABLE, wanted};
 use crate::cli::bar::with_bar;
 use crate::cli::{Failure, say, say_finding};
 use crate::registry::Registry;
-use crate::sweep::NotRun;
-use crate::sweep::planted_bugs::bugs::Bug;
-use crate::sweep::planted_bugs::describe;
-use crate::sweep::table::{Row, Table};
+use netsplit_campaign::NotRun;
+use netsplit_campaign::table::{Row, Table};
+use netsplit_compare::planted_bugs::bugs::Bug;
+use netsplit_compare::planted_bugs::describe;
 
 /// The exit code is 1 if anything differs.
 pub(super) fn check(arguments: &Arguments, registry: &Registry) -> Result<u8, Failure> {

@@ -5,7 +5,7 @@ use super::{Project, needs};
 #[test]
 fn clients_ask_a_sentinel_for_the_master() {
     needs("/usr/bin/redis-server", "redis-server");
-    let file = include_str!("../../../src/cluster/ready_made/redis-sentinel.toml");
+    let file = include_str!("../../../programs/src/cluster/ready_made/redis-sentinel.toml");
     let run = Project::new(&format!("retry = 'never'\n{file}")).run(0);
     assert_eq!(run.says("100.0% succeeded").nodes("ok", "add"), ["n1"]);
     assert_eq!(run.nodes("ok", "read"), ["n1", "n2", "n3"]);
@@ -14,7 +14,7 @@ fn clients_ask_a_sentinel_for_the_master() {
 #[test]
 fn clients_follow_moved_to_every_master_of_a_redis_cluster() {
     needs("/usr/bin/redis-server", "redis-server");
-    let file = include_str!("../../../src/cluster/ready_made/redis-cluster.toml");
+    let file = include_str!("../../../programs/src/cluster/ready_made/redis-cluster.toml");
     let run = Project::new(&format!("retry = 'redirects'\n{file}")).run(0);
     assert_eq!(run.says("100.0% succeeded").nodes("ok", "add"), ["n1", "n2", "n3"]);
 }
@@ -26,7 +26,7 @@ const MIGRATES: &str = "done && redis-cli -h {n2} cluster setslot 449 importing 
 #[test]
 fn clients_follow_ask_while_a_slot_migrates() {
     needs("/usr/bin/redis-server", "redis-server");
-    let project = Project::new(include_str!("../../../src/cluster/ready_made/redis-cluster.toml"));
+    let project = Project::new(include_str!("../../../programs/src/cluster/ready_made/redis-cluster.toml"));
     let run = project.changed("done &", MIGRATES).changed("15s", "1s").run(0);
     assert_eq!(run.says("100.0% succeeded").nodes("ok", "add"), ["n2", "n3"]);
 }

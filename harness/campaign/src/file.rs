@@ -1,0 +1,268 @@
+//! A campaign as a TOML file. What it leaves out has a default, and a flag of the command line goes before it.
+//!
+//! ```toml
+//! name = "nightly"
+//! systems = ["raft", "quorum"]
+//! nemeses = ["partition,crash", "swarm"]
+//! seeds = "0..200"
+//! budget = "30m"
+//! ```
+
+use std::ops::{Range, RangeInclusive};
+use std::path::PathBuf;
+use std::time::Duration;
+
+use serde::{Deserialize, Deserializer};
+
+use crate::real_duration;
+use crate::untrusted::toml_error;
+
+/// What a run's process can be given, in MiB.
+const MEMORY_MIB: RangeInclusive<u64> = 64..=1_048_576;
+
+/// How often the canary can be run.
+const CANARY_RUNS: RangeInclusive<u64> = 1..=10_000_000;
+
+/// What a person says of a campaign, as a file or as flags.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, clap::Args)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case", default)]
+#[command(next_help_heading = "Scenarios")]
+pub struct CampaignOptions {
+    /// Campaign name, used in reports and in the name of the output directory [default: the name of the campaign file,
+    /// or "campaign" if there is no file]
+    #[arg(long)]
+    pub name: Option<String>,
+    /// Config file that describes your own server, such as netsplit.toml
+    #[arg(long = "config", alias = "cluster", value_name = "FILE", conflicts_with = "systems")]
+    #[serde(rename = "config", alias = "cluster")]
+    pub cluster: Option<PathBuf>,
+    /// Systems to test, separated by commas [default: every example system that has no deliberate bug]
+    #[arg(long, value_delimiter = ',')]
+    pub systems: Vec<String>,
+    /// Workloads to run, separated by commas [default: the workloads that each system supports]
+    #[arg(long, value_delimiter = ',')]
+    pub workloads: Vec<String>,
+    /// Faults to inject, such as `partition+crash,swarm`. Each comma-separated entry is tested separately. Use `+` to
+    /// inject several faults in the same run [default: `swarm` (a random mix of faults), plus a few specific faults
+    /// that depend on the system]
+    #[arg(long, value_delimiter = ',')]
+    pub nemeses: Vec<String>,
+    /// Also inject faults that the system does not claim to tolerate
+    #[arg(long = "unclaimed-faults", alias = "beyond")]
+    #[serde(rename = "unclaimed-faults", alias = "beyond")]
+    pub beyond: bool,
+    /// Seeds to run for each scenario. For example, `0..50` runs seeds 0 through 49. An open-ended range such as `17..`
+    /// requires --budget [default: 0..8]
+    #[arg(long, value_parser = seeds)]
+    #[serde(deserialize_with = "seeds_of")]
+    pub seeds: Option<Seeds>,
+    /// Wall-clock time limit for the whole campaign, such as `30m`. If any run fails, the last quarter of this time is
+    /// reserved for shrinking the failing runs to minimal examples
+    #[arg(long, value_parser = real_duration::parse)]
+    #[serde(deserialize_with = "duration_of")]
+    pub budget: Option<Duration>,
+    /// Number of nodes [default: 5, or the number in the config file]
+    #[arg(long)]
+    pub nodes: Option<usize>,
+    /// Number of clients [default: 10]
+    #[arg(long)]
+    pub clients: Option<usize>,
+    /// How long clients send requests in each run, in simulated time [default: 15s]
+    #[arg(long = "duration", alias = "time-limit", value_name = "DURATION", value_parser = real_duration::parse)]
+    #[serde(rename = "duration", alias = "time-limit", deserialize_with = "duration_of")]
+    pub time_limit: Option<Duration>,
+    /// Total operations per simulated second, across all clients [default: 70]
+    #[arg(long)]
+    pub rate: Option<u32>,
+    /// Wall-clock time limit for one run. A run that takes longer is killed and reported as a hang [default: 60s, or 5m
+    /// for real programs]
+    #[arg(help_heading = "Execution", long, value_parser = real_duration::parse)]
+    #[serde(deserialize_with = "duration_of")]
+    pub run_timeout: Option<Duration>,
+    /// Memory limit for one run, in MiB. A run that exceeds the limit is killed [default: 2048]
+    #[arg(help_heading = "Execution", long, value_parser = clap::value_parser!(u64).range(MEMORY_MIB))]
+    #[serde(deserialize_with = "memory_of")]
+    pub memory: Option<u64>,
+    /// Number of runs for the canary self-check, which confirms that netsplit can detect a rare bug. These runs test a
+    /// built-in system with a deliberate bug (the canary) that appears about 1% of the time [default: 1000]
+    #[arg(help_heading = "Execution", long, value_parser = clap::value_parser!(u64).range(CANARY_RUNS))]
+    #[serde(deserialize_with = "canary_runs_of")]
+    pub canary_runs: Option<u64>,
+    /// Maximum number of attempts to make when shrinking a failing run to a minimal example [default: 2000, or 200 for
+    /// real programs]
+    #[arg(help_heading = "Execution", long)]
+    pub candidates: Option<usize>,
+    /// Directory that contains the regression tests. These tests run at the start of the campaign [default:
+    /// netsplit-regressions, if it exists]
+    #[arg(help_heading = "Execution", long, value_name = "DIR")]
+    pub regressions: Option<PathBuf>,
+    /// File that lists known issues. A failure that matches a known issue does not fail the campaign [default:
+    /// netsplit-accepted.toml, if it exists]
+    #[arg(help_heading = "Execution", long, value_name = "FILE")]
+    pub accepted: Option<PathBuf>,
+}
+
+/// A range of seeds, perhaps without an end.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Seeds {
+    /// The first.
+    pub first: u64,
+    /// How many.
+    pub count: Option<u64>,
+}
+
+impl From<Range<u64>> for Seeds {
+    fn from(range: Range<u64>) -> Seeds {
+        Seeds { first: range.start, count: Some(range.end - range.start) }
+    }
+}
+
+impl CampaignOptions {
+    /// A file; an `Err` says in which line it is none, and why.
+    pub fn read(text: &str) -> Result<CampaignOptions, String> {
+        toml::from_str(text).map_err(|error| toml_error(text, &error))
+    }
+
+    /// This, and where it says nothing, what `other` says.
+    #[must_use]
+    pub fn or(self, other: CampaignOptions) -> CampaignOptions {
+        let first = |own: Vec<String>, other| if own.is_empty() { other } else { own };
+        CampaignOptions {
+            name: self.name.or(other.name),
+            cluster: self.cluster.or(other.cluster),
+            systems: first(self.systems, other.systems),
+            workloads: first(self.workloads, other.workloads),
+            nemeses: first(self.nemeses, other.nemeses),
+            beyond: self.beyond || other.beyond,
+            seeds: self.seeds.or(other.seeds),
+            budget: self.budget.or(other.budget),
+            nodes: self.nodes.or(other.nodes),
+            clients: self.clients.or(other.clients),
+            time_limit: self.time_limit.or(other.time_limit),
+            rate: self.rate.or(other.rate),
+            run_timeout: self.run_timeout.or(other.run_timeout),
+            memory: self.memory.or(other.memory),
+            canary_runs: self.canary_runs.or(other.canary_runs),
+            candidates: self.candidates.or(other.candidates),
+            regressions: self.regressions.or(other.regressions),
+            accepted: self.accepted.or(other.accepted),
+        }
+    }
+}
+
+/// `7`, `0..50` without its end, or `17..` without an end.
+fn seeds(text: &str) -> Result<Seeds, String> {
+    let Some(first) = text.trim().strip_suffix("..") else {
+        return crate::plan::seeds::parse(text.trim()).map(Seeds::from);
+    };
+    let first = first.parse().map_err(|error| format!("invalid seed `{first}`: {error}"))?;
+    Ok(Seeds { first, count: None })
+}
+
+fn seeds_of<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Seeds>, D::Error> {
+    let text = String::deserialize(deserializer)?;
+    seeds(&text).map(Some).map_err(serde::de::Error::custom)
+}
+
+fn duration_of<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Duration>, D::Error> {
+    let text = String::deserialize(deserializer)?;
+    real_duration::parse(&text).map(Some).map_err(serde::de::Error::custom)
+}
+
+fn memory_of<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u64>, D::Error> {
+    within(u64::deserialize(deserializer)?, &MEMORY_MIB)
+}
+
+fn canary_runs_of<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u64>, D::Error> {
+    within(u64::deserialize(deserializer)?, &CANARY_RUNS)
+}
+
+fn within<E: serde::de::Error>(number: u64, range: &RangeInclusive<u64>) -> Result<Option<u64>, E> {
+    let (least, most) = (range.start(), range.end());
+    let refusal = || E::custom(format!("{number} is not in {least}..={most}"));
+    range.contains(&number).then_some(Some(number)).ok_or_else(refusal)
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::{Args, FromArgMatches};
+
+    use super::*;
+
+    const REFERENCE: &str = include_str!("../../docs/campaign-file.md");
+
+    #[test]
+    fn the_reference_documents_every_key_with_a_default_and_a_valid_example() {
+        let error = toml::from_str::<CampaignOptions>("unknown = 1").expect_err("the key is unknown");
+        let (_, expected) = error.message().split_once("expected one of").expect("serde lists the keys");
+        let mut keys: Vec<&str> = expected.split('`').skip(1).step_by(2).collect();
+        let mut documented = Vec::new();
+        for entry in REFERENCE.split("\n### `").skip(1) {
+            let (key, text) = entry.split_once('`').expect("the heading is a key");
+            documented.push(key);
+            documented.extend(text.split("Also accepted as `").skip(1).filter_map(|rest| rest.split('`').next()));
+            assert!(text.contains(". Default: "), "`{key}` needs a type and a default");
+            let example = text.split("```").nth(1).and_then(|block| block.strip_prefix("toml"));
+            let example = example.unwrap_or_else(|| panic!("`{key}` needs an example"));
+            assert!(example.contains(&format!("\n{key} = ")), "the example does not set `{key}`");
+            CampaignOptions::read(example).unwrap_or_else(|error| panic!("the example of `{key}`: {error}"));
+        }
+        keys.sort_unstable();
+        documented.sort_unstable();
+        assert_eq!(documented, keys);
+    }
+
+    #[test]
+    fn config_and_duration_also_accept_their_older_names() {
+        let expected = CampaignOptions {
+            cluster: Some("a.toml".into()),
+            time_limit: Some(Duration::from_secs(3)),
+            ..CampaignOptions::default()
+        };
+        for (config, duration) in [("config", "duration"), ("cluster", "time-limit")] {
+            let file = CampaignOptions::read(&format!("{config} = 'a.toml'\n{duration} = '3s'"));
+            assert_eq!(file.as_ref(), Ok(&expected));
+            let command = CampaignOptions::augment_args(clap::Command::new("campaign"));
+            let flags =
+                command.try_get_matches_from(["campaign", &format!("--{config}=a.toml"), &format!("--{duration}=3s")]);
+            assert_eq!(CampaignOptions::from_arg_matches(&flags.unwrap()).unwrap(), expected);
+        }
+    }
+
+    #[test]
+    fn a_file_says_what_flags_say_and_flags_go_before_it() {
+        let file: CampaignOptions = toml::from_str(
+            "name = \"nightly\"\nsystems = [\"raft\"]\nnemeses = [\"partition,crash\"]\nseeds = \"5..9\"\nbudget = \"30m\"\n",
+        )
+        .expect("the TOML is valid");
+        assert_eq!(file.seeds, Some(Seeds { first: 5, count: Some(4) }));
+        assert_eq!(file.budget, Some(Duration::from_mins(30)));
+        let flags = CampaignOptions { seeds: Some((0..2).into()), ..CampaignOptions::default() }.or(file);
+        assert_eq!((flags.seeds, flags.name.as_deref()), (Some((0..2).into()), Some("nightly")));
+        assert_eq!((flags.systems, flags.nemeses), (vec!["raft".to_owned()], vec!["partition,crash".to_owned()]));
+    }
+
+    #[test]
+    fn what_a_file_can_not_say_is_refused_by_line() {
+        for (wrong, word) in [
+            ("sedes = \"1\"", "sedes"),
+            ("seeds = \"9..5\"", "is empty"),
+            ("budget = \"soon\"", "line 1"),
+            ("budget = \"500000000000years\"", "the limit is 366 days"),
+            ("memory = 0", "0 is not in 64..=1048576"),
+            ("canary-runs = 0", "0 is not in 1..=10000000"),
+        ] {
+            let error = toml::from_str::<CampaignOptions>(wrong).expect_err("the file is invalid").to_string();
+            assert!(error.contains(word), "{error}");
+        }
+        assert_eq!(seeds("17.."), Ok(Seeds { first: 17, count: None }));
+    }
+
+    #[test]
+    fn suggests_a_key_in_a_campaign_file() {
+        for (key, expected) in [("sedes", "seeds"), ("nemesis", "nemeses"), ("run_timeout", "run-timeout")] {
+            let error = CampaignOptions::read(&format!("name = 'a'\n{key} = '1'")).expect_err("the key is unknown");
+            assert!(error.starts_with(&format!("line 2: unknown key `{key}` (did you mean `{expected}`?)")), "{error}");
+        }
+    }
+}

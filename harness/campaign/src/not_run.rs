@@ -1,0 +1,33 @@
+//! The error for a run that could not be performed or stored.
+
+use std::io;
+use std::path::{Path, PathBuf};
+
+use crate::plan::BadConfig;
+use crate::shrink::Failed;
+use crate::simulate::redis_kind::NoRedis;
+
+/// Why there is no run.
+#[derive(Debug, thiserror::Error)]
+pub enum NotRun {
+    /// There is no such plan.
+    #[error(transparent)]
+    Plan(#[from] BadConfig),
+    /// There is no Redis.
+    #[error(transparent)]
+    Redis(#[from] NoRedis),
+    /// It could not be shrunk.
+    #[error(transparent)]
+    Shrink(#[from] Failed),
+    /// Its files can't be written.
+    #[error("cannot write {path}: {error}", path = .0.display(), error = .1)]
+    Files(PathBuf, io::Error),
+}
+
+impl NotRun {
+    /// What is at `path` can't be written, for this reason.
+    pub fn files(path: &Path) -> impl FnOnce(io::Error) -> NotRun {
+        let path = path.to_owned();
+        |error| NotRun::Files(path, error)
+    }
+}

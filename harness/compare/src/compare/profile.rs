@@ -1,0 +1,288 @@
+//! Combines the runs of one system into the figures of its column and a list of the anomalies that they showed.
+
+use std::time::Duration;
+
+use netsplit_checker::History;
+use netsplit_runtime::system::{Level, System};
+use serde::Serialize;
+
+use super::freshness::{self, Freshness, Object};
+use super::{Purpose, Run, Subject};
+use crate::again::Caller;
+use crate::comparison::aggregate::Aggregate;
+use crate::comparison::long_partition::{self, Availability};
+use crate::comparison::measure::{Measure, Share, service, with_writes_for_creations};
+use crate::costs::{self, Downtime};
+use crate::judge::Overall;
+use crate::judge::signature::Signature;
+use crate::pipeline::Trial;
+use crate::plan::schedule::{self, ByHand};
+use crate::simulate::{self, NoRun};
+
+/// The measurements of one run. The recording is dropped, because it is large.
+pub(super) enum Observation {
+    Checked(Box<Checked>),
+    Downtime(Option<Downtime>),
+}
+
+/// The measurements of a run whose history was checked.
+pub(super) struct Checked {
+    verdict: Overall,
+    /// The reason why the run was inconclusive.
+    inconclusive_reason: Option<String>,
+    measure: Measure,
+    freshness: Freshness,
+    /// The operations on a key that had a stale read, and the model that rejects them.
+    stale_history: Option<(History, &'static str)>,
+    availability: Option<Availability>,
+}
+
+impl Observation {
+    pub(super) fn of(run: &Run) -> Result<Observation, NoRun> {
+        let case = &run.case;
+        if run.purpose == Purpose::HostFailure {
+            return Ok(Observation::Downtime(costs::downtime(case, &simulate::run(case)?.history)));
+        }
+        let trial = Trial::of(case.clone())?;
+        let history = &trial.recording.history;
+        let (mut freshness, mut stale_history) = (Freshness::default(), None);
+        if let Some(object) = Object::of_workload(case.workload.name).filter(|_| trial.results.is_judged()) {
+            let mut history = with_writes_for_creations(history);
+            freshness = freshness::count(object, &history, Duration::from_millis(case.settled_ms()));
+            stale_history = freshness.stale_key.as_ref().map(|key| {
+                history.events.retain(|event| event.key == *key);
+                (history, object.strict_model())
+            });
+        }
+        // If the test setup is wrong, for example because no write was ever read back, the history proves nothing.
+        let mut measure = if trial.results.is_judged() { Measure::of(&trial) } else { Measure::default() };
+        if run.purpose == Purpose::Baseline {
+            // The first requests wait for a leader election or for new connections, which would dominate the p99.
+            let warm = Duration::from_millis(case.start_ms) + run.config.time_limit / 5;
+            let mut operations = history.operations().unwrap_or_default();
+            operations.retain(|operation| operation.invocation.time >= warm);
+            measure.service = service(case, &operations);
+        }
+        let measures_availability = run.purpose == Purpose::LongPartition && run.has_main_workload;
+        Ok(Observation::Checked(Box::new(Checked {
+            verdict: trial.results.overall,
+            inconclusive_reason: trial.results.vacuous.clone(),
+            measure,
+            freshness,
+            stale_history,
+            availability: measures_availability.then(|| long_partition::availability(case, history)),
+        })))
+    }
+}
+
+/// The strongest consistency model that held in every run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Consistency {
+    Held(Level),
+    /// The runs violated every model that was checked, or lost acknowledged writes.
+    None,
+    /// No run was conclusive.
+    Unknown,
+}
+
+impl Consistency {
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Consistency::Held(Level::Linearizable) => "linearizable",
+            Consistency::Held(Level::Sequential) => "sequential",
+            Consistency::Held(Level::Timeline) => "timeline",
+            Consistency::Held(Level::Causal) => "causal",
+            Consistency::Held(Level::Serializable) => "serializable",
+            Consistency::Held(Level::Eventual) => "eventual",
+            Consistency::Held(Level::Fifo) => "FIFO",
+            Consistency::None => "none",
+            Consistency::Unknown => "unknown",
+        }
+    }
+}
+
+/// An anomaly, with what is needed to show it again.
+#[derive(Clone, Debug)]
+pub struct Anomaly {
+    /// The checker's name for the anomaly, such as `stale-read`.
+    pub name: String,
+    /// The nemesis of the first run that showed it, or `None` for the long partition.
+    pub nemesis: Option<String>,
+    /// How the anomaly relates to the guarantee.
+    pub status: Status,
+    /// The run or history that shows the anomaly.
+    pub source: Source,
+}
+
+/// How an anomaly relates to the system's guarantee.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Status {
+    /// The anomaly violates the guarantee.
+    Violation,
+    /// The system does not claim to tolerate the faults of the run.
+    UntoleratedFault,
+    /// The system's consistency model allows the anomaly.
+    Allowed,
+}
+
+/// The input of the command that shows an anomaly.
+#[derive(Clone, Debug)]
+pub enum Source {
+    /// The arguments of `netsplit run`, its seed, and its schedule file if the faults were not random.
+    Run {
+        /// The program that knows the system.
+        caller: Caller,
+        /// The arguments, without the seed.
+        arguments: String,
+        /// The seed of the run.
+        seed: u64,
+        /// The contents of the schedule file.
+        schedule: Option<String>,
+    },
+    /// A history for `netsplit check`, and the model that rejects it.
+    History {
+        /// The history to check.
+        history: History,
+        /// The name of the model.
+        model: &'static str,
+    },
+}
+
+impl Source {
+    fn of_run(run: &Run) -> Source {
+        let Run { config, case, .. } = run;
+        let schedule = (run.purpose == Purpose::LongPartition)
+            .then(|| schedule::write(&ByHand { schedule: case.schedule.clone(), ..ByHand::default() }));
+        let nemesis = if schedule.is_some() { String::new() } else { format!(" --nemesis {}", config.nemesis) };
+        let (system, flags) = (case.system_flags(case.system.name), config.flags(&case.registry));
+        let arguments = format!("{system} --workload {}{nemesis}{flags}", config.workload);
+        Source::Run { caller: Caller::of(case.system.name), arguments, seed: case.seed, schedule }
+    }
+}
+
+/// Everything that the comparison shows about one system.
+#[derive(Clone)]
+pub struct Profile {
+    /// The heading of the system's column.
+    pub label: String,
+    /// The system that was measured.
+    pub system: &'static System,
+    /// The number of nodes.
+    pub nodes: usize,
+    /// The valid runs among those that were checked.
+    pub(crate) valid_runs: Share,
+    /// The runs that were invalid or failed to recover.
+    pub(crate) failed_runs: u64,
+    pub(crate) inconclusive_reason: Option<String>,
+    pub(crate) lost_writes: Share,
+    pub(crate) stale_reads: Share,
+    /// The availability during the long partition.
+    pub availability: Availability,
+    pub(crate) downtime: Option<Downtime>,
+    /// The run without faults.
+    pub(crate) baseline: Aggregate,
+    /// The first occurrence of each anomaly.
+    pub anomalies: Vec<Anomaly>,
+    /// The checked runs, combined as the matrix combines them.
+    checked: Aggregate,
+    /// The weakest model that any valid run was checked for.
+    weakest_passed: Option<Level>,
+    /// The weakest model that any run violated.
+    weakest_violated: Option<Level>,
+}
+
+impl Profile {
+    pub(super) fn new<'a>(subject: &Subject, runs: impl Iterator<Item = (&'a Run, Observation)>) -> Profile {
+        let mut profile = Profile {
+            label: subject.label.clone(),
+            system: subject.system,
+            nodes: 0,
+            valid_runs: Share::default(),
+            failed_runs: 0,
+            inconclusive_reason: None,
+            lost_writes: Share::default(),
+            stale_reads: Share::default(),
+            availability: Availability::default(),
+            downtime: None,
+            baseline: Aggregate::default(),
+            anomalies: Vec::new(),
+            checked: Aggregate::default(),
+            weakest_passed: None,
+            weakest_violated: None,
+        };
+        let mut downtimes = Vec::new();
+        for (run, observation) in runs {
+            match observation {
+                Observation::Checked(checked) => profile.add(run, *checked),
+                Observation::Downtime(downtime) => downtimes.push(downtime),
+            }
+        }
+        // The worst case is unknown unless the failure of every host was measured.
+        profile.downtime = downtimes.into_iter().collect::<Option<Vec<_>>>().and_then(|all| all.into_iter().max());
+        // A set shows every write. A register shows only the latest, so it is the fallback for systems without a set.
+        if profile.checked.lost.all > 0 {
+            profile.lost_writes = profile.checked.lost;
+        }
+        profile
+    }
+
+    fn add(&mut self, run: &Run, checked: Checked) {
+        let Checked { verdict, inconclusive_reason, measure, freshness, stale_history, availability } = checked;
+        self.nodes = run.config.nodes;
+        self.valid_runs.count(verdict == Overall::Valid);
+        self.failed_runs += u64::from(matches!(verdict, Overall::Invalid | Overall::Liveness));
+        self.inconclusive_reason = self.inconclusive_reason.take().or(inconclusive_reason);
+        let level = Some(run.case.promised().level);
+        match verdict {
+            Overall::Valid => self.weakest_passed = self.weakest_passed.max(level),
+            Overall::Invalid => self.weakest_violated = self.weakest_violated.max(level),
+            Overall::Vacuous | Overall::Unknown | Overall::Liveness => {}
+        }
+        self.stale_reads.add(freshness.stale_reads);
+        self.lost_writes.add(freshness.lost_writes);
+        self.availability = availability.unwrap_or(self.availability);
+        self.add_anomalies(run, &measure.signatures, stale_history.filter(|_| verdict == Overall::Valid));
+        if run.purpose == Purpose::Baseline {
+            self.baseline.add(run.case.workload.name, run.case.seed, measure.clone());
+        }
+        self.checked.add(run.case.workload.name, run.case.seed, measure);
+    }
+
+    fn add_anomalies(&mut self, run: &Run, signatures: &[Signature], allowed_stale: Option<(History, &'static str)>) {
+        let nemesis = (run.purpose != Purpose::LongPartition).then(|| run.config.nemesis.clone());
+        let status = if run.case.is_beyond() { Status::UntoleratedFault } else { Status::Violation };
+        let found = signatures.iter().map(|signature| (signature.anomaly.clone(), status, Source::of_run(run)));
+        let allowed = allowed_stale
+            .map(|(history, model)| ("stale-read".to_owned(), Status::Allowed, Source::History { history, model }));
+        for (name, status, source) in found.chain(allowed) {
+            if !self.anomalies.iter().any(|known| known.name == name && known.status == status) {
+                self.anomalies.push(Anomaly { name, nemesis: nemesis.clone(), status, source });
+            }
+        }
+    }
+
+    /// Returns the strongest model that the runs confirmed and that no run violated.
+    pub(crate) fn consistency(&self) -> Consistency {
+        if self.lost_writes.hits > 0 {
+            return Consistency::None;
+        }
+        let of_registers = match self.checked.rungs.height() {
+            Some(4) => Some(Level::Linearizable),
+            Some(3) => Some(Level::Sequential),
+            Some(2) => Some(Level::Causal),
+            _ => None,
+        };
+        // A few short runs can satisfy a stronger model than the system provides, so the guarantee is the upper limit.
+        let confirmed = match (self.weakest_passed, self.weakest_violated) {
+            (None, None) => return Consistency::Unknown,
+            (passed, None) => passed,
+            (_, Some(violated)) => {
+                let (converged, _) = self.checked.converged;
+                let eventual = (self.stale_reads.all > 0 && converged.hits == converged.all).then_some(Level::Eventual);
+                of_registers.or(eventual).filter(|weaker| *weaker > violated)
+            }
+        };
+        confirmed.map_or(Consistency::None, Consistency::Held)
+    }
+}

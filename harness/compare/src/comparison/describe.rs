@@ -1,0 +1,308 @@
+//! The comparison as tables: for people, and for other programs.
+
+use std::time::Duration;
+
+use netsplit_runtime::system::Level;
+
+use super::aggregate::Aggregate;
+use super::choice;
+use super::literature::compared;
+use super::measure::Share;
+use super::summary::Entry;
+use crate::registry::Registry;
+use crate::report::escaped_for_markdown;
+use crate::report::layout::table::Column;
+use netsplit_campaign::statistics::wilson;
+use netsplit_campaign::table::Table;
+
+/// The columns of the detailed table, except for the counterexample.
+pub const COLUMNS: &[Column<Aggregate>] = &[
+    Column { name: "System", about: "The system under test.", text: |aggregate| aggregate.system.clone(), key: None },
+    Column {
+        name: "Faults",
+        about: "The nemesis that generated the faults.",
+        text: |aggregate| aggregate.nemesis.clone(),
+        key: None,
+    },
+    Column {
+        name: "Guarantee",
+        about: "The consistency model that the system claims under these faults. A buggy variant claims more than it provides.",
+        text: |aggregate| format_claim(aggregate.claim),
+        key: None,
+    },
+    Column {
+        name: "Strongest model that held",
+        about: "The strongest register model that held in every run. Models that the checker could not decide are in parentheses.",
+        text: |aggregate| aggregate.rungs.describe().unwrap_or_else(none),
+        key: Some(|aggregate| aggregate.rungs.height().map(f64::from)),
+    },
+    Column {
+        name: "Failed runs",
+        about: "Runs that violated the guarantee or failed to recover. A count in parentheses means that the system \
+                guarantees nothing under these faults, so it was checked against its strongest guarantee.",
+        text: |aggregate| {
+            if aggregate.claim.is_some() { of(aggregate.broken) } else { format!("({})", of(aggregate.broken)) }
+        },
+        key: Some(|aggregate| share(aggregate.broken)),
+    },
+    Column {
+        name: "Undecided runs",
+        about: "Runs that were inconclusive because a checker reached its search limit.",
+        text: |aggregate| aggregate.unknown.to_string(),
+        key: Some(|aggregate| u32::try_from(aggregate.unknown).ok().map(f64::from)),
+    },
+    Column {
+        name: "Vacuous runs",
+        about: "Runs that were inconclusive because the faults had no effect or the history could not have shown a violation.",
+        text: |aggregate| percent(share(aggregate.vacuous)),
+        key: Some(|aggregate| share(aggregate.vacuous)),
+    },
+    Column {
+        name: "Lost writes",
+        about: "Acknowledged writes that were lost in the set workload. The range is a 95% Wilson confidence interval, \
+                which assumes that writes are independent.",
+        text: lost,
+        key: Some(|aggregate| share(aggregate.lost)),
+    },
+    Column {
+        name: "Availability",
+        about: "The share of requests that succeeded, not counting the final reads.",
+        text: |aggregate| percent(share(aggregate.service.answered)),
+        key: Some(|aggregate| share(aggregate.service.answered)),
+    },
+    Column {
+        name: "Majority side",
+        about: "Availability during partitions at nodes that could reach a majority of the cluster.",
+        text: |aggregate| percent(share(aggregate.service.majority)),
+        key: Some(|aggregate| share(aggregate.service.majority)),
+    },
+    Column {
+        name: "Minority side",
+        about: "Availability during partitions at nodes that could not reach a majority. Some requests succeed by waiting \
+                until the partition heals.",
+        text: |aggregate| percent(share(aggregate.service.minority)),
+        key: Some(|aggregate| share(aggregate.service.minority)),
+    },
+    Column {
+        name: "p50",
+        about: "The median latency of successful requests, in simulated time.",
+        text: |aggregate| took(aggregate.latency(50)),
+        key: Some(|aggregate| aggregate.latency(50).map(ms)),
+    },
+    Column {
+        name: "p99",
+        about: "The 99th percentile of the latency of successful requests.",
+        text: |aggregate| took(aggregate.latency(99)),
+        key: Some(|aggregate| aggregate.latency(99).map(ms)),
+    },
+    Column {
+        name: "Messages per operation",
+        about: "Network messages per client operation, including messages between clients and nodes.",
+        text: |aggregate| messages(aggregate).map_or_else(none, |each| format!("{each:.1}")),
+        key: Some(messages),
+    },
+    Column {
+        name: "Converged",
+        about: "Runs in which all nodes returned the same final values, and the longest time from the end of the faults to \
+                the last final read. The final reads start one second after the faults end.",
+        text: converged,
+        key: Some(|aggregate| share(aggregate.converged.0)),
+    },
+];
+
+/// What stands where there is no number.
+fn none() -> String {
+    "–".to_owned()
+}
+
+fn format_claim(claim: Option<(Level, bool)>) -> String {
+    match claim {
+        None => "none".to_owned(),
+        Some((level, false)) => level.word().to_owned(),
+        Some((level, true)) => format!("{} (buggy)", level.word()),
+    }
+}
+
+/// A share as a number; `None` of nothing.
+pub fn share(Share { hits, all }: Share) -> Option<f64> {
+    let number = |count| f64::from(u32::try_from(count).unwrap_or(u32::MAX));
+    (all > 0).then(|| number(hits) / number(all))
+}
+
+fn percent(share: Option<f64>) -> String {
+    share.map_or_else(none, |share| format!("{:.1}%", 100.0 * share))
+}
+
+fn of(Share { hits, all }: Share) -> String {
+    format!("{hits} of {all}")
+}
+
+fn lost(aggregate: &Aggregate) -> String {
+    let Some((low, high)) = wilson(aggregate.lost.hits, aggregate.lost.all) else { return none() };
+    format!("{} ({:.1}–{:.1}%)", of(aggregate.lost), 100.0 * low, 100.0 * high)
+}
+
+/// Milliseconds as a number.
+pub fn ms(time: Duration) -> f64 {
+    time.as_secs_f64() * 1000.0
+}
+
+fn took(time: Option<Duration>) -> String {
+    time.map_or_else(none, |time| format!("{:.0} ms", ms(time)))
+}
+
+fn messages(aggregate: &Aggregate) -> Option<f64> {
+    share(Share { hits: aggregate.service.messages, all: aggregate.service.answered.all })
+}
+
+fn converged(aggregate: &Aggregate) -> String {
+    let (runs, longest) = aggregate.converged;
+    if runs.hits == 0 { of(runs) } else { format!("{}, {}", of(runs), took(Some(longest))) }
+}
+
+/// Where the report of the counterexample is, beside the page.
+pub fn report(counterexample: &str) -> String {
+    format!("{counterexample}/report.html")
+}
+
+/// For people: the columns, and a link to the counterexample.
+pub fn people(aggregates: &[Aggregate]) -> Table {
+    let names: Vec<&str> = COLUMNS.iter().map(|column| column.name).chain(["Counterexample"]).collect();
+    let mut table = Table::new(&names);
+    for aggregate in aggregates {
+        let found = || if aggregate.first.is_some() { anomaly(aggregate) } else { none() };
+        let link = aggregate.counterexample();
+        let link = link.map_or_else(found, |link| format!("[{}]({link}/report.md)", anomaly(aggregate)));
+        table.rows.push(COLUMNS.iter().map(|column| (column.text)(aggregate)).chain([link]).collect());
+    }
+    table
+}
+
+fn anomaly(aggregate: &Aggregate) -> String {
+    aggregate.first.as_ref().map(|(_, _, signature)| escaped_for_markdown(&signature.anomaly)).unwrap_or_default()
+}
+
+/// A column for programs.
+type Field = (&'static str, fn(&Aggregate) -> String);
+
+const FIELDS: &[Field] = &[
+    ("system", |aggregate| aggregate.system.clone()),
+    ("nemesis", |aggregate| aggregate.nemesis.clone()),
+    ("workloads", |aggregate| aggregate.workloads.join("+")),
+    ("claim", |aggregate| aggregate.claim.map(|(level, _)| level.word().to_owned()).unwrap_or_default()),
+    ("weakened", |aggregate| aggregate.claim.is_some_and(|(_, weakened)| weakened).to_string()),
+    ("strongest", |aggregate| aggregate.rungs.describe().unwrap_or_default()),
+    ("runs", |aggregate| aggregate.broken.all.to_string()),
+    ("broken", |aggregate| aggregate.broken.hits.to_string()),
+    ("unknown", |aggregate| aggregate.unknown.to_string()),
+    ("vacuous", |aggregate| aggregate.vacuous.hits.to_string()),
+    ("writes_acknowledged", |aggregate| aggregate.lost.all.to_string()),
+    ("writes_lost", |aggregate| aggregate.lost.hits.to_string()),
+    ("lost_share", |aggregate| number(share(aggregate.lost))),
+    ("lost_low", |aggregate| number(wilson(aggregate.lost.hits, aggregate.lost.all).map(|(low, _)| low))),
+    ("lost_high", |aggregate| number(wilson(aggregate.lost.hits, aggregate.lost.all).map(|(_, high)| high))),
+    ("available", |aggregate| number(share(aggregate.service.answered))),
+    ("available_majority", |aggregate| number(share(aggregate.service.majority))),
+    ("available_minority", |aggregate| number(share(aggregate.service.minority))),
+    ("p50_ms", |aggregate| number(aggregate.latency(50).map(ms))),
+    ("p99_ms", |aggregate| number(aggregate.latency(99).map(ms))),
+    ("messages_per_operation", |aggregate| number(messages(aggregate))),
+    ("converged", |aggregate| aggregate.converged.0.hits.to_string()),
+    ("converged_ms", |aggregate| number((aggregate.converged.0.hits > 0).then(|| ms(aggregate.converged.1)))),
+    ("anomaly", |aggregate| aggregate.first.as_ref().map(|(_, _, one)| one.anomaly.clone()).unwrap_or_default()),
+    ("seed", |aggregate| aggregate.first.as_ref().map(|(_, seed, _)| seed.to_string()).unwrap_or_default()),
+    ("counterexample", |aggregate| aggregate.counterexample().unwrap_or_default()),
+];
+
+/// Formats a CSV cell, which is empty if the value is not known.
+pub(crate) fn number(value: Option<f64>) -> String {
+    value.map(|value| format!("{value:.4}")).unwrap_or_default()
+}
+
+/// For other programs: shares from 0 to 1, times in milliseconds, an empty cell is not known.
+pub fn programs(aggregates: &[Aggregate]) -> Table {
+    let names: Vec<&str> = FIELDS.iter().map(|(name, _)| *name).collect();
+    let mut table = Table::new(&names);
+    table.rows = aggregates.iter().map(|aggregate| FIELDS.iter().map(|(_, text)| text(aggregate)).collect()).collect();
+    table
+}
+
+/// The text that precedes the generating command in `matrix.md`, now and in pages that version 0.2.0 wrote.
+const COMMAND_PREFIXES: [&str; 2] = ["Generated by `", "Made by `"];
+
+/// Returns the command that generated a `matrix.md`.
+pub fn command_in(page: &str) -> Option<&str> {
+    let (_, rest) = COMMAND_PREFIXES.iter().find_map(|prefix| page.split_once(prefix))?;
+    rest.split_once('`').map(|(command, _)| command)
+}
+
+/// Returns the table for the terminal, which leaves most columns to the files.
+pub fn terminal(aggregates: &[Aggregate]) -> Table {
+    let mut table = Table::new(&["System", "Faults", "Failed runs", "Lost writes", "Availability"]);
+    for aggregate in aggregates {
+        let failed =
+            if aggregate.claim.is_some() { of(aggregate.broken) } else { format!("({})", of(aggregate.broken)) };
+        let (lost, available) = (Entry::anomalies(aggregate.lost).text, percent(share(aggregate.service.answered)));
+        table.rows.push(vec![aggregate.system.clone(), aggregate.nemesis.clone(), failed, lost, available]);
+    }
+    table
+}
+
+/// Returns one row per system, which combines the fault families that the system claims to tolerate.
+fn guarantees(aggregates: &[Aggregate]) -> Table {
+    let mut table = Table::new(&[
+        "System",
+        "Strongest guarantee",
+        "Fault families",
+        "Failed runs",
+        "Lost writes",
+        "Counterexample",
+    ]);
+    for rows in aggregates.chunk_by(|a, b| a.system == b.system) {
+        let claimed: Vec<&Aggregate> = rows.iter().filter(|row| row.claim.is_some()).collect();
+        let (mut failed, mut lost) = (Share::default(), Share::default());
+        for row in &claimed {
+            failed.add(row.broken);
+            lost.add(row.lost);
+        }
+        let strongest = claimed.iter().filter_map(|row| row.claim).map(|(level, _)| level).min();
+        let is_buggy = claimed.iter().any(|row| row.claim.is_some_and(|(_, weakened)| weakened));
+        let link =
+            claimed.iter().find_map(|row| Some(format!("[{}]({}/report.md)", anomaly(row), row.counterexample()?)));
+        table.rows.push(vec![
+            rows[0].system.clone(),
+            format_claim(strongest.map(|level| (level, is_buggy))),
+            format!("{} of {}", claimed.len(), rows.len()),
+            Entry::anomalies(failed).text,
+            Entry::anomalies(lost).text,
+            link.unwrap_or_else(none),
+        ]);
+    }
+    table
+}
+
+/// Renders `matrix.md`: the designs side by side, and one row per system.
+pub fn markdown(aggregates: &[Aggregate], command: &str, registry: &Registry) -> String {
+    let mut sections = vec![format!(
+        "# Comparison of all systems\n\nThis page summarizes how each system behaves under each fault family. The results \
+         for every combination are in [matrix.html](matrix.html) and [matrix.csv](matrix.csv).\n\n{}{command}`.\n",
+        COMMAND_PREFIXES[0]
+    )];
+    let designs = choice::summary(aggregates, registry);
+    if !designs.is_empty() {
+        let methods: Vec<String> =
+            designs.methods().map(|(name, method)| format!("- **{name}.** {method}\n")).collect();
+        let (table, note) = (designs.by_metric().markdown(), choice::note(aggregates));
+        sections.push(format!("## Choosing a design\n\n{table}\n{note}\n\n{}", methods.concat()));
+    }
+    sections.push(format!(
+        "## Guarantees by system\n\nEach row covers only the fault families that the system claims to tolerate. A buggy \
+         variant claims more than it provides, so it is expected to fail.\n\n{}",
+        guarantees(aggregates).markdown()
+    ));
+    // These sentences contain no user text, so their backticks are not escaped.
+    let expectations: Vec<String> =
+        compared(&programs(aggregates)).iter().map(|expectation| format!("- {}\n", expectation.describe())).collect();
+    sections.push(format!("## Agreement with published results\n\n{}", expectations.concat()));
+    sections.join("\n")
+}

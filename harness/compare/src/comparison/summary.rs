@@ -1,0 +1,213 @@
+//! The side-by-side table that `compare` prints and `matrix` opens with: one column per system and one row per metric.
+
+use std::time::Duration;
+
+use console::{measure_text_width, truncate_str};
+use maud::{Markup, html};
+
+use super::choice::grouped;
+use super::describe::ms;
+use super::measure::Share;
+use crate::costs::Downtime;
+use netsplit_campaign::table::Table;
+
+/// The width that [`Summary::terminal`] stays within.
+const TERMINAL_COLUMNS: usize = 80;
+
+/// The space that [`Table::plain`] leaves between columns.
+const COLUMN_GAP: usize = 2;
+
+/// One cell of the table.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Entry {
+    pub(crate) text: String,
+    /// Whether the value is a weakness of the system, which the HTML page highlights.
+    pub(crate) is_weakness: bool,
+}
+
+impl Entry {
+    /// The text of a cell whose metric does not apply to the system.
+    pub(crate) const NOT_MEASURED: &str = "–";
+
+    pub(crate) fn new(text: impl Into<String>, is_weakness: bool) -> Entry {
+        Entry { text: text.into(), is_weakness }
+    }
+
+    pub(crate) fn plain(text: impl Into<String>) -> Entry {
+        Entry::new(text, false)
+    }
+
+    pub(crate) fn not_measured() -> Entry {
+        Entry::plain(Entry::NOT_MEASURED)
+    }
+
+    /// Formats a count of anomalies exactly, as in `2 of 7,295`, so that rounding never hides one.
+    pub(crate) fn anomalies(Share { hits, all }: Share) -> Entry {
+        if all == 0 {
+            Entry::not_measured()
+        } else {
+            Entry::new(format!("{} of {}", grouped(hits), grouped(all)), hits > 0)
+        }
+    }
+
+    /// Formats a success rate. `0%` means no request and `100%` means every request.
+    pub(crate) fn availability(Share { hits, all }: Share) -> Entry {
+        let percent = match hits {
+            _ if all == 0 => return Entry::not_measured(),
+            0 => 0,
+            _ => (100 * hits / all).max(1),
+        };
+        Entry::new(format!("{percent}%"), percent < 50)
+    }
+
+    pub(crate) fn downtime(downtime: Option<Downtime>) -> Entry {
+        downtime
+            .map_or_else(Entry::not_measured, |downtime| Entry::new(downtime.label(), downtime.lasts_until_restart()))
+    }
+
+    pub(crate) fn latency(p50: Option<Duration>, p99: Option<Duration>) -> Entry {
+        let format = |(p50, p99)| Entry::plain(format!("{:.0} / {:.0} ms", ms(p50), ms(p99)));
+        p50.zip(p99).map_or_else(Entry::not_measured, format)
+    }
+}
+
+/// One row of the table, computed from the measurements `T` of each system.
+pub(crate) struct Metric<T> {
+    pub(crate) name: &'static str,
+    /// How the metric is measured, in complete sentences. It is empty if the name says enough.
+    pub(crate) method: &'static str,
+    pub(crate) entry: fn(&T) -> Entry,
+}
+
+/// A table of systems and metrics.
+pub struct Summary {
+    /// The name and the method of each metric.
+    metrics: Vec<(&'static str, &'static str)>,
+    /// The name of each system, and its entry for each metric.
+    systems: Vec<(String, Vec<Entry>)>,
+}
+
+impl Summary {
+    pub(crate) fn new<'a, T: 'a>(metrics: &[Metric<T>], systems: impl Iterator<Item = (String, &'a T)>) -> Summary {
+        let entries = |measured| metrics.iter().map(|metric| (metric.entry)(measured)).collect();
+        Summary {
+            metrics: metrics.iter().map(|metric| (metric.name, metric.method)).collect(),
+            systems: systems.map(|(name, measured)| (name, entries(measured))).collect(),
+        }
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.systems.is_empty()
+    }
+
+    /// Returns the name and the method of each metric that needs an explanation.
+    pub(crate) fn methods(&self) -> impl Iterator<Item = (&'static str, &'static str)> {
+        self.metrics.iter().copied().filter(|(_, method)| !method.is_empty())
+    }
+
+    /// Returns the table with one column per system.
+    pub(crate) fn by_metric(&self) -> Table {
+        self.table_of(&self.systems)
+    }
+
+    /// Returns the table with one row per system. `heading` names the first column.
+    pub(crate) fn by_system(&self, heading: &str) -> Table {
+        let row = |(name, entries): &(String, Vec<Entry>)| {
+            std::iter::once(name.clone()).chain(entries.iter().map(|entry| entry.text.clone())).collect()
+        };
+        let head = std::iter::once(heading).chain(self.metrics.iter().map(|(name, _)| *name));
+        Table { head: head.map(str::to_owned).collect(), rows: self.systems.iter().map(row).collect() }
+    }
+
+    fn table_of(&self, systems: &[(String, Vec<Entry>)]) -> Table {
+        let row = |(index, (metric, _)): (usize, &(&str, &str))| {
+            let cells = systems.iter().map(|(_, entries)| entries[index].text.clone());
+            std::iter::once((*metric).to_owned()).chain(cells).collect()
+        };
+        Table {
+            head: std::iter::once(String::new()).chain(systems.iter().map(|(name, _)| name.clone())).collect(),
+            rows: self.metrics.iter().enumerate().map(row).collect(),
+        }
+    }
+
+    /// Formats the table for 80 columns. Systems that do not fit continue in another block below.
+    pub fn terminal(&self) -> String {
+        let label_width = self.metrics.iter().map(|(name, _)| measure_text_width(name)).max().unwrap_or(0);
+        let room = TERMINAL_COLUMNS - label_width;
+        let mut blocks: Vec<Vec<(String, Vec<Entry>)>> = Vec::new();
+        let mut used = room;
+        for (name, entries) in &self.systems {
+            let name = truncate_str(name, room - COLUMN_GAP, "…").into_owned();
+            let texts = entries.iter().map(|entry| &entry.text).chain([&name]);
+            let width = COLUMN_GAP + texts.map(|text| measure_text_width(text)).max().unwrap_or(0);
+            if used + width > room {
+                blocks.push(Vec::new());
+                used = 0;
+            }
+            used += width;
+            blocks.last_mut().expect("the first system starts a block").push((name, entries.clone()));
+        }
+        blocks.iter().map(|block| self.table_of(block).plain()).collect::<Vec<_>>().join("\n")
+    }
+
+    /// Renders a table for wide screens, and one card per system for narrow screens. The page must include `summary.css`.
+    pub fn html(&self) -> Markup {
+        html! {
+            div.scroll.side-by-side tabindex="0" role="group" aria-label="Systems side by side" {
+                table {
+                    thead { tr { td {} @for (name, _) in &self.systems { th scope="col" { (name) } } } }
+                    tbody {
+                        @for (index, (metric, _)) in self.metrics.iter().enumerate() {
+                            tr {
+                                th scope="row" { (metric) }
+                                @for (_, entries) in &self.systems {
+                                    td.weakness[entries[index].is_weakness] { (entries[index].text) }
+                                }
+                            }
+                        }
+                    }
+                }
+            }
+            @for (name, entries) in &self.systems {
+                section.system-card {
+                    h3 { (name) }
+                    dl {
+                        @for ((metric, _), entry) in self.metrics.iter().zip(entries) {
+                            dt { (metric) }
+                            dd.weakness[entry.is_weakness] { (entry.text) }
+                        }
+                    }
+                }
+            }
+        }
+    }
+
+    /// Renders the explanation of each metric.
+    pub(crate) fn methods_html(&self) -> Markup {
+        html! { dl { @for (name, method) in self.methods() { dt { (name) } dd { (method) } } } }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn rounding_hides_neither_a_success_nor_a_failure() {
+        let availability = |hits| Entry::availability(Share { hits, all: 1000 });
+        assert_eq!([0, 1, 999, 1000].map(|hits| availability(hits).text), ["0%", "1%", "99%", "100%"]);
+        assert!(availability(0).is_weakness && !availability(1000).is_weakness);
+        assert_eq!(Entry::availability(Share::default()), Entry::not_measured());
+        assert_eq!(Entry::anomalies(Share { hits: 2, all: 7295 }), Entry::new("2 of 7,295", true));
+    }
+
+    #[test]
+    fn any_number_of_systems_fits_80_columns() {
+        let metrics =
+            [Metric { name: "Availability (minority)", method: "", entry: |(): &()| Entry::plain("until restart") }];
+        let names = (1..=70).step_by(3).map(|length| "x".repeat(length));
+        let text = Summary::new(&metrics, names.clone().map(|name| (name, &()))).terminal();
+        assert!(text.lines().all(|line| measure_text_width(line) <= 80), "{text}");
+        assert_eq!(text.matches("until restart").count(), names.count());
+    }
+}

@@ -1,0 +1,305 @@
+//! The table of servers. Other programs read it as it is; what people read is made from it, so that the row of one server can be made
+//! again while the others stay.
+
+use maud::{Markup, html};
+use netsplit_checker::escape;
+
+use super::{Runs, ServerResult};
+use crate::cluster::ready_made::{ReadyMade, Source};
+use crate::costs::{self, Downtime};
+use crate::report::layout::coded;
+use crate::report::{count, escaped_for_markdown};
+use crate::shrink::Size;
+use netsplit_campaign::table::{Row, Table};
+
+/// The table for other programs, and the page, in the folder of the comparison.
+pub const TABLE: &str = "servers.csv";
+/// See [`TABLE`].
+pub const PAGE: &str = "servers.md";
+
+/// What a server costs, in the order of [`costs::HEADS`].
+const COSTS: [&str; 3] = ["machines", "outage", "far_write"];
+
+/// A table with the one row of a server. An empty cell is not known.
+pub fn row(result: &ServerResult) -> Table {
+    let ServerResult { server, version, date, runs, smallest, holds, costs } = result;
+    let size = smallest.as_ref().map(|shrunk| Size::of(&shrunk.trial.case));
+    let families = smallest.iter().flat_map(|shrunk| &shrunk.trial.case.schedule).map(|step| step.fault.family());
+    let own = [
+        ("system", server.name.to_owned()),
+        ("version", version.clone()),
+        ("date", date.clone()),
+        ("faults", families.collect::<Vec<_>>().join("+")),
+        ("operations", or_empty(size.map(|size| size.operations))),
+        ("minimal", or_empty(smallest.as_ref().map(|shrunk| shrunk.is_minimal))),
+        ("holds", or_empty(holds.as_ref().map(|(other, _)| other.name))),
+    ];
+    let own = own.into_iter().chain(COSTS.into_iter().zip(costs.clone())).map(|(name, cell)| (name.to_owned(), cell));
+    let of_other = cells("holds_", holds.as_ref().map(|(_, runs)| runs));
+    let (head, cells) = own.chain(cells("", Some(runs))).chain(of_other).unzip();
+    Table { head, rows: vec![cells] }
+}
+
+fn cells(prefix: &str, runs: Option<&Runs>) -> [(String, String); 6] {
+    let first = runs.and_then(|runs| runs.first.as_ref());
+    [
+        ("judged", or_empty(runs.map(|runs| runs.judged))),
+        ("broken", or_empty(runs.map(|runs| runs.broken))),
+        ("first_seed", or_empty(first.map(|(trial, _)| trial.case.seed))),
+        ("anomaly", or_empty(first.map(|(_, signature)| &signature.anomaly))),
+        ("cpu_seconds", or_empty(runs.map(|runs| runs.cpu.as_secs_f64().ceil()))),
+        ("not_run", or_empty(runs.and_then(|runs| runs.not_run.as_ref()))),
+    ]
+    .map(|(name, cell)| (format!("{prefix}{name}"), cell))
+}
+
+fn or_empty(value: Option<impl ToString>) -> String {
+    value.map(|value| value.to_string()).unwrap_or_default()
+}
+
+/// The rows of `older`, with those of `made` in the place of the same versions of the same servers.
+pub fn renewed(older: &Table, made: &Table) -> Table {
+    if older.head != made.head {
+        return made.clone();
+    }
+    let others = older.rows.iter().filter(|row| !made.rows.iter().any(|new| new[..2] == row[..2]));
+    let mut rows: Vec<_> = others.chain(&made.rows).cloned().collect();
+    rows.sort_by_key(|row| (super::servers().position(|server| server.name == row[0]), row[1].clone()));
+    Table { head: made.head.clone(), rows }
+}
+
+/// A row, with what is known of its server.
+struct Measured<'t> {
+    row: Row<'t>,
+    server: &'static ReadyMade,
+    published: Source,
+}
+
+fn measured(table: &Table) -> impl Iterator<Item = Measured<'_>> {
+    table.rows().filter_map(|row| {
+        let server = super::servers().find(|server| server.name == row.text("system"))?;
+        Some(Measured { row, server, published: server.published? })
+    })
+}
+
+/// The heads of [`Measured::seen`].
+const SEEN: [&str; 3] = ["result", "smallest failing run", "stronger setting"];
+const SOURCES: [&str; 2] = ["documented guarantee", "published finding"];
+
+const METHOD: &str = "netsplit ran each unmodified server with the default faults, starting at seed 0, until the published anomaly \
+     appeared or the CPU budget ran out. It then shrank the failing run. A stronger setting is a configuration that should prevent the \
+     anomaly. It was tested with the same seeds, and with more seeds while the budget lasted. A result of “no anomaly” applies only to \
+     the seeds that were tested.";
+
+const CAVEATS: &str = "Several servers run with shorter timeouts than their defaults. `netsplit plan NAME --json` prints each \
+     configuration. A simulated power loss keeps only the data that fsync(2) guarantees, and a real file system may keep more.";
+
+/// For a terminal.
+pub fn people(table: &Table) -> Table {
+    of_each(table, &SEEN, |one| one.seen().to_vec())
+}
+
+fn of_each(table: &Table, heads: &[&str], cells: impl Fn(&Measured<'_>) -> Vec<String>) -> Table {
+    let rows = measured(table).map(|one| [vec![one.name()], cells(&one)].concat()).collect();
+    Table { rows, ..Table::new(&[&["server"], heads].concat()) }
+}
+
+/// Renders the page for people: a summary, one section for each finding, the costs and the method.
+pub fn markdown(table: &Table) -> String {
+    let summary = of_each(table, &["result", "seed"], |one| one.summary().to_vec()).markdown();
+    let findings: String = measured(table).map(|one| one.section()).collect();
+    let costs = of_each(table, &costs::HEADS, |one| one.costs().to_vec());
+    format!(
+        "# Published findings in real servers\n\n\
+         This page lists known anomalies in well-known servers, and whether netsplit reproduces them.\n\
+         Many of these anomalies are documented behavior rather than bugs.\n\n\
+         {summary}\n{findings}## Downtime and latency\n\n{}\n{}\n\n## Method\n\n{METHOD}\n\n{CAVEATS}\n\n\
+         `netsplit matrix --servers` runs the installed servers and writes `{TABLE}` and this page.\n\
+         Add `--only NAME` to measure one server, using the version on your `PATH`.\n\
+         `netsplit matrix --render-only` regenerates this page from `{TABLE}` without running any server.\n",
+        costs.markdown(),
+        costs::METHOD,
+    )
+}
+
+/// Explains an anomaly to a reader who does not know its name.
+fn explanation(anomaly: &str) -> &'static str {
+    match anomaly {
+        "lost" => "An acknowledged write was lost.",
+        "stale-read" => "A read returned an outdated value.",
+        "below-lower-bound" => "A counter lost an acknowledged increment.",
+        "G2-item" => "Committed transactions have no serial order.",
+        "internal" => "A read contradicted an earlier read or write in the same transaction.",
+        "stuck" => "A node did not respond to the final reads.",
+        _ => "The run violated a guarantee.",
+    }
+}
+
+/// The part of the comparison's page; nothing where no server was measured.
+pub(crate) fn html(table: &Table) -> Markup {
+    html! {
+        @if !table.rows.is_empty() {
+            h2 #servers { "Real servers" }
+            div.scroll tabindex="0" role="group" aria-label="Real servers" {
+                table.choice {
+                    thead { tr { @for name in [&["server"][..], &SOURCES, &SEEN, &costs::HEADS].concat() { th scope="col" { (name) } } } }
+                    tbody { @for one in measured(table) { (one.html()) } }
+                }
+            }
+            p.note { (coded(METHOD)) " " (coded(CAVEATS)) " " a href=(PAGE) { "Installation and reproduction commands" } "." }
+        }
+    }
+}
+
+impl Measured<'_> {
+    fn html(&self) -> Markup {
+        html! {
+            tr {
+                th scope="row" { (self.name()) }
+                @for (name, source) in SOURCES.iter().zip(self.sources()) { td data-name=(name) { a href=(source.link) { (coded(source.says)) } } }
+                @for (name, cell) in SEEN.iter().zip(self.seen()) { td data-name=(name) { (cell) } }
+                @for (name, cell) in costs::HEADS.iter().zip(self.costs()) { td data-name=(name) { (cell) } }
+            }
+        }
+    }
+
+    /// Returns the cells under [`costs::HEADS`].
+    fn costs(&self) -> [String; 3] {
+        let [hosts, downtime, latency] = COSTS.map(|column| self.row.text(column).to_owned());
+        [hosts, Downtime::from_stored(&downtime).map_or(downtime, Downtime::label), latency]
+    }
+
+    /// Returns the result and the seed for the summary table.
+    fn summary(&self) -> [String; 2] {
+        match self.row.text("anomaly") {
+            "" => [format!("Not reproduced: {}.", self.outcome("")), "–".to_owned()],
+            anomaly => [explanation(anomaly).to_owned(), self.row.text("first_seed").to_owned()],
+        }
+    }
+
+    /// Renders the Markdown section of one server: the result, the command that reproduces it, and the details.
+    fn section(&self) -> String {
+        let text = |column: &str| escaped_for_markdown(self.row.text(column));
+        let result = match self.row.text("anomaly") {
+            "" => format!("**Not reproduced:** {}.", escaped_for_markdown(&self.outcome(""))),
+            anomaly => format!(
+                "**{}** Seed {} reproduces this anomaly ({}).",
+                explanation(anomaly),
+                text("first_seed"),
+                text("anomaly"),
+            ),
+        };
+        let link = |Source { says, link }: Source| format!("[{says}]({link})");
+        let [_, smallest, stronger] = self.seen().map(|cell| escaped_for_markdown(&cell));
+        let details = [
+            ("Published finding", link(self.published)),
+            ("Documented guarantee", link(self.server.promised)),
+            ("Smallest failing run", smallest),
+            ("Stronger setting", stronger),
+            ("Search time", format!("{} s of CPU", text("cpu_seconds"))),
+            ("Installation", self.server.server.install.to_owned()),
+        ];
+        let details =
+            details.iter().filter(|(_, value)| value != "–").map(|(name, value)| format!("- {name}: {value}"));
+        format!(
+            "## {}\n\n{result}\n\n```sh\n{}\n```\n\n{}\n\n",
+            escaped_for_markdown(&self.name()),
+            escape::text(&self.command(), &[]),
+            details.collect::<Vec<_>>().join("\n"),
+        )
+    }
+
+    fn name(&self) -> String {
+        format!("{} {} ({})", self.server.server.name, self.row.text("version"), self.server.name)
+    }
+
+    fn sources(&self) -> [Source; 2] {
+        [self.server.promised, self.published]
+    }
+
+    fn seen(&self) -> [String; 3] {
+        let here = format!("{} ({} s of CPU)", self.outcome(""), self.row.text("cpu_seconds"));
+        let holds = match self.row.text("holds") {
+            "" => "–".to_owned(),
+            other => format!("{other}: {}", self.outcome("holds_")),
+        };
+        [here, self.smallest(), holds]
+    }
+
+    fn outcome(&self, prefix: &str) -> String {
+        let text = |column: &str| self.row.text(&format!("{prefix}{column}"));
+        let seeds = count(text("judged").parse::<usize>().unwrap_or_default(), "seed");
+        match (text("anomaly"), text("not_run")) {
+            ("", "") => format!("no anomaly in {seeds}"),
+            ("", reason) => format!("no anomaly in {seeds} (the next seed failed to run: {reason})"),
+            (anomaly, _) if prefix.is_empty() => format!("{anomaly} at seed {}", text("first_seed")),
+            (anomaly, _) => {
+                format!("{} of {seeds} failed, first with {anomaly} at seed {}", text("broken"), text("first_seed"))
+            }
+        }
+    }
+
+    fn smallest(&self) -> String {
+        let Ok(operations) = self.row.text("operations").parse::<usize>() else { return "–".to_owned() };
+        let faults = match self.row.text("faults").split_terminator('+').collect::<Vec<_>>().as_slice() {
+            [] => "no faults".to_owned(),
+            [one] => format!("1 {one} fault"),
+            many => count(many.len(), "fault"),
+        };
+        let more = if self.row.text("minimal") == "true" { "" } else { " (may not be minimal)" };
+        format!("{faults}, {}{more}", count(operations, "operation"))
+    }
+
+    /// Programs see the date, and may do other things on another one.
+    fn command(&self) -> String {
+        let seeds = match self.row.text("first_seed") {
+            "" => format!("0..{}", self.row.text("judged")),
+            seed => seed.to_owned(),
+        };
+        format!("netsplit run {} --seed {seeds} --date {}", self.server.name, self.row.text("date"))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn table(rows: &str) -> Table {
+        let head = "system,version,judged,first_seed,anomaly,cpu_seconds,faults,operations,minimal";
+        Table::from_csv(&format!("{head}\n{rows}")).expect("the CSV is well formed")
+    }
+
+    #[test]
+    fn each_section_starts_with_its_result_and_command() {
+        let page = markdown(&table("postgres,12.3,4,3,G2-item,9,,3,true\npostgres,18.6,5,,,11,,,\n"));
+        for expected in [
+            "| PostgreSQL 12.3 (postgres) | Committed transactions have no serial order. | 3 |",
+            "## PostgreSQL 12.3 (postgres)\n\n**Committed transactions have no serial order.** Seed 3 reproduces this anomaly \
+             (G2-item).\n\n```sh\nnetsplit run postgres --seed 3 ",
+            "## PostgreSQL 18.6 (postgres)\n\n**Not reproduced:** no anomaly in 5 seeds.\n\n```sh\nnetsplit run postgres --seed 0..5 ",
+        ] {
+            assert!(page.contains(expected), "{page}");
+        }
+        assert_eq!(page.matches("- Smallest failing run:").count(), 1, "{page}");
+    }
+
+    #[test]
+    fn stored_downtime_is_displayed_with_its_label() {
+        let table = Table::from_csv("system,version,outage\npostgres,18.6,all 15 s\n").unwrap();
+        assert!(markdown(&table).contains("| until restart |"));
+        assert!(html(&table).into_string().contains(">until restart</td>"));
+    }
+
+    #[test]
+    fn each_version_of_a_server_keeps_its_own_row() {
+        let older = table("postgres,12.3,4,3,G2-item,9,,3,true\npostgres,18.6,5,,,11,,,\n");
+        let shown = people(&renewed(&older, &table("postgres,18.6,20,,,40,,,\n")));
+        assert_eq!(
+            shown.rows,
+            [
+                ["PostgreSQL 12.3 (postgres)", "G2-item at seed 3 (9 s of CPU)", "no faults, 3 operations", "–"],
+                ["PostgreSQL 18.6 (postgres)", "no anomaly in 20 seeds (40 s of CPU)", "–", "–"]
+            ]
+        );
+    }
+}

@@ -1,0 +1,6 @@
+//! The options for nodes that implement the Maelstrom protocol.
+
+pub mod options;
+mod topology;
+
+pub use options::Maelstrom;

@@ -1,0 +1,249 @@
+//! What is run, as the plan holds it and as a cluster's file may say it. The names and the defaults are those of Maelstrom's options.
+
+use std::time::Duration;
+
+use netsplit_runtime::system::Level;
+use rand::Rng;
+use rand_chacha::ChaCha8Rng;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+
+pub use super::topology::Topology;
+use crate::cluster::ProgramCluster;
+use crate::cluster::template::{OfNode, Template};
+
+/// What the clients do.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum)]
+#[serde(rename_all = "kebab-case")]
+pub enum Kind {
+    /// Each response must repeat the value in the request.
+    Echo,
+    /// Generated IDs must be unique across all nodes.
+    UniqueIds,
+    /// Every broadcast message must eventually reach every node.
+    Broadcast,
+    /// An eventually consistent, grow-only set.
+    GSet,
+    /// An eventually consistent, grow-only counter.
+    GCounter,
+    /// An eventually consistent counter with increments and decrements.
+    PnCounter,
+    /// A linearizable key-value store with read, write and compare-and-set.
+    LinKv,
+    /// Transactions that read lists and append to them.
+    TxnListAppend,
+    /// Transactions that read and write registers.
+    TxnRwRegister,
+    /// Append-only logs in the style of Kafka.
+    Kafka,
+}
+
+/// How the latencies of messages are spread.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum)]
+#[serde(rename_all = "lowercase")]
+pub enum Spread {
+    /// Every message has the same latency.
+    #[default]
+    Constant,
+    /// Latencies range from zero to twice the mean.
+    Uniform,
+    /// Most latencies are short, and a few are long.
+    Exponential,
+}
+
+/// Nodes that speak Maelstrom's protocol, and what their clients do.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Maelstrom {
+    /// What the clients do.
+    pub workload: Kind,
+    /// The mean latency between nodes, in milliseconds.
+    #[serde(default)]
+    pub latency_ms: u64,
+    /// How latencies are spread.
+    #[serde(default)]
+    pub latency_dist: Spread,
+    /// Which nodes are neighbours, for `broadcast`.
+    #[serde(default)]
+    pub topology: Topology,
+    /// How many of a million requests must be answered with success.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub availability_ppm: Option<u32>,
+    /// The levels of isolation that transactions are held to.
+    #[serde(default = "strict")]
+    pub consistency_models: Vec<String>,
+    /// How many keys are in use at a time, for transactions and logs.
+    #[serde(default = "ten")]
+    pub key_count: usize,
+    /// How many operations a transaction has at most.
+    #[serde(default = "four")]
+    pub max_txn_length: usize,
+    /// How often a key is written before another takes its place, for transactions and logs.
+    #[serde(default = "sixteen")]
+    pub max_writes_per_key: usize,
+    /// How long it is from one event of a fault to the next on average.
+    #[serde(default = "ten_seconds")]
+    pub nemesis_interval_ms: u64,
+    /// Whether each node logs what it sends.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub log_net_send: bool,
+    /// Whether each node logs what it receives.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub log_net_recv: bool,
+}
+
+fn strict() -> Vec<String> {
+    vec!["strict-serializable".into()]
+}
+
+fn ten() -> usize {
+    10
+}
+
+fn four() -> usize {
+    4
+}
+
+fn sixteen() -> usize {
+    16
+}
+
+fn ten_seconds() -> u64 {
+    10_000
+}
+
+/// The usual interval between faults, which the nemeses of netsplit's own are drawn for.
+const USUAL_INTERVAL_MS: u64 = 10_000;
+
+/// Between nodes a message is late by up to this, so that the next one may overtake it: the network promises no order.
+const JITTER_MS: u64 = 10;
+
+/// So many requests of a client fit into a second of the usual steps.
+const MOST_PER_CLIENT: u64 = 30;
+
+/// What a link between nodes takes at least: a usual step of the simulation.
+const LEAST_LATENCY_MS: u64 = 5;
+
+/// The fault families that its nodes have to live with: the network may do anything but double or damage a message, and no node stops.
+pub const TOLERATED: &[&str] = &["none", "partition", "one-way", "flapping", "slow", "loss", "reordering", "pause"];
+
+impl Kind {
+    /// Whether what its clients see at the end counts, when nodes have had time to agree.
+    pub fn converges(self) -> bool {
+        matches!(self, Kind::Broadcast | Kind::GSet | Kind::GCounter | Kind::PnCounter | Kind::Kafka)
+    }
+
+    /// How long the nodes have for that.
+    pub fn quiet(self) -> Duration {
+        Duration::from_secs(if self.converges() { 10 } else { 0 })
+    }
+}
+
+impl Maelstrom {
+    /// These clients, and all else as usual.
+    pub fn new(workload: Kind) -> Maelstrom {
+        Maelstrom {
+            workload,
+            latency_ms: 0,
+            latency_dist: Spread::Constant,
+            topology: Topology::Grid,
+            availability_ppm: None,
+            consistency_models: strict(),
+            key_count: ten(),
+            max_txn_length: four(),
+            max_writes_per_key: sixteen(),
+            nemesis_interval_ms: ten_seconds(),
+            log_net_send: false,
+            log_net_recv: false,
+        }
+    }
+
+    /// The program of `command`, on so many nodes. Panics if there is no word in the command.
+    pub fn cluster(self, command: &[String], nodes: usize) -> ProgramCluster {
+        let quiet = humantime::format_duration(self.workload.quiet()).to_string();
+        let command: Vec<Template<OfNode>> = command.iter().map(|word| Template::literal(word)).collect();
+        let cluster = json!({ "command": command, "nodes": nodes, "start": "1s", "quiet": quiet, "maelstrom": self });
+        serde_json::from_value(cluster).expect("only `command` is required")
+    }
+
+    /// What the nodes promise.
+    pub fn level(&self) -> Level {
+        let strict = strict();
+        match self.workload {
+            Kind::TxnListAppend | Kind::TxnRwRegister if self.consistency_models != strict => Level::Serializable,
+            kind if kind.converges() => Level::Eventual,
+            _ => Level::Linearizable,
+        }
+    }
+
+    /// The step of a simulation whose clients ask often.
+    pub const SHORT_TICK_MS: u64 = 1;
+
+    /// The step of the simulation: shorter where clients ask so often that they would wait for it.
+    pub fn tick_ms(rate: u32, clients: usize) -> u64 {
+        if u64::from(rate) > MOST_PER_CLIENT * clients as u64 { Self::SHORT_TICK_MS } else { LEAST_LATENCY_MS }
+    }
+
+    /// How long a client waits for an answer.
+    pub fn deadline(&self) -> Duration {
+        match self.workload {
+            Kind::LinKv => Duration::from_millis((10 * self.latency_ms).max(1000)),
+            _ => Duration::from_secs(5),
+        }
+    }
+
+    /// What the link between two nodes takes.
+    pub fn link_ms(&self) -> u64 {
+        match self.latency_dist {
+            Spread::Constant => self.latency_ms.next_multiple_of(LEAST_LATENCY_MS).max(LEAST_LATENCY_MS),
+            _ => LEAST_LATENCY_MS,
+        }
+    }
+
+    /// How long the healthy times between faults are, in thousandths of the usual.
+    pub fn calm_permille(&self) -> u32 {
+        u32::try_from(self.nemesis_interval_ms * 1000 / USUAL_INTERVAL_MS).unwrap_or(u32::MAX)
+    }
+
+    /// How long a message waits before it enters its link: what the link itself does not take. `to_node` is false for services, whose
+    /// links take the least.
+    pub fn wait(&self, dice: &mut ChaCha8Rng, to_node: bool) -> Duration {
+        let mean_us = self.latency_ms * 1000;
+        let drawn_us = match self.latency_dist {
+            Spread::Constant if to_node => self.link_ms() * 1000,
+            Spread::Constant => mean_us,
+            Spread::Uniform => dice.random_range(0..=2 * mean_us),
+            Spread::Exponential => exponential(dice, mean_us),
+        };
+        let jitter_us = if to_node { dice.random_range(0..=JITTER_MS * 1000) } else { 0 };
+        let link_ms = if to_node { self.link_ms() } else { LEAST_LATENCY_MS };
+        Duration::from_micros((drawn_us + jitter_us).saturating_sub(link_ms * 1000))
+    }
+}
+
+/// A number of this mean, at most ten times as large, without a logarithm, which not every machine computes alike: the number of
+/// hundredths of the mean that pass before something of that chance happens.
+fn exponential(dice: &mut ChaCha8Rng, mean: u64) -> u64 {
+    let hundredths = (0..1000).take_while(|_| !dice.random_ratio(1, 100)).count() as u64;
+    mean * hundredths / 100
+}
+
+#[cfg(test)]
+mod tests {
+    use netsplit_runtime::node::dice::dice;
+
+    use super::*;
+
+    #[test]
+    fn latencies_have_their_mean_and_messages_may_overtake_one_another() {
+        for latency_dist in [Spread::Constant, Spread::Uniform, Spread::Exponential] {
+            let options = Maelstrom { latency_ms: 100, latency_dist, ..Maelstrom::new(Kind::Broadcast) };
+            let mut dice = dice(1, "latency");
+            let link = Duration::from_millis(options.link_ms());
+            let waits: Vec<Duration> = (0..2000).map(|_| link + options.wait(&mut dice, true)).collect();
+            let mean_ms = waits.iter().sum::<Duration>().as_millis() / 2000;
+            assert!((95..=115).contains(&mean_ms), "{latency_dist:?}: {mean_ms} ms");
+            assert!(waits.windows(2).any(|pair| pair[1] + Duration::from_millis(5) < pair[0]), "{latency_dist:?}");
+        }
+    }
+}

@@ -1,0 +1,68 @@
+//! Which nodes are neighbours, as the `topology` message of `broadcast` tells them. Shapes of Maelstrom's `workload/broadcast.clj`.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+/// A shape.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum)]
+#[serde(rename_all = "lowercase")]
+pub enum Topology {
+    /// A two-dimensional grid, in which a node has up to four neighbors.
+    #[default]
+    Grid,
+    /// A chain, in which a node has up to two neighbors.
+    Line,
+    /// A tree with two children per node.
+    Tree,
+    /// The same as `tree`.
+    Tree2,
+    /// A tree with three children per node.
+    Tree3,
+    /// A tree with four children per node.
+    Tree4,
+    /// Every node is a neighbor of every other node.
+    Total,
+}
+
+impl Topology {
+    /// The neighbours of each node.
+    pub fn of<'n>(self, nodes: &[&'n str]) -> BTreeMap<&'n str, Vec<&'n str>> {
+        let count = nodes.len();
+        let side = (1..=count).find(|side| side * side >= count).unwrap_or(1);
+        let tree = |branches: usize, a: usize, b: usize| b > 0 && (b - 1) / branches == a;
+        let follows = |a: usize, b: usize| match self {
+            Topology::Grid => b == a + side || b == a + 1 && !b.is_multiple_of(side),
+            Topology::Line => b == a + 1,
+            Topology::Tree | Topology::Tree2 => tree(2, a, b),
+            Topology::Tree3 => tree(3, a, b),
+            Topology::Tree4 => tree(4, a, b),
+            Topology::Total => a < b,
+        };
+        let neighbours = |a: usize| (0..count).filter(move |&b| follows(a, b) || follows(b, a)).map(|b| nodes[b]);
+        nodes.iter().enumerate().map(|(at, node)| (*node, neighbours(at).collect())).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_shape_has_its_neighbours() {
+        let nodes = ["n0", "n1", "n2", "n3", "n4"];
+        let of_first_and_fourth = |topology: Topology| {
+            let all = topology.of(&nodes);
+            (all["n0"].join(" "), all["n3"].join(" "))
+        };
+        for (topology, first, fourth) in [
+            (Topology::Grid, "n1 n3", "n0 n4"),
+            (Topology::Line, "n1", "n2 n4"),
+            (Topology::Tree, "n1 n2", "n1"),
+            (Topology::Tree4, "n1 n2 n3 n4", "n0"),
+            (Topology::Total, "n1 n2 n3 n4", "n0 n1 n2 n4"),
+        ] {
+            assert_eq!(of_first_and_fourth(topology), (first.to_owned(), fourth.to_owned()), "{topology:?}");
+        }
+    }
+}

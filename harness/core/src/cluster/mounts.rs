@@ -1,0 +1,59 @@
+//! The host directories that nodes see in a special way: the project at a fixed path, and the directories listed in `share`.
+
+use std::path::{Path, PathBuf};
+
+use netsplit_processes::{PROJECT_DIRECTORY, Program};
+
+use super::{PROGRAMS_FORMAT, ProgramCluster};
+
+/// The host directories that are mounted for the nodes of a run.
+#[derive(Clone, Debug, Default)]
+pub struct Mounts {
+    /// The directory that nodes see at [`PROJECT_DIRECTORY`].
+    project: Option<PathBuf>,
+    shared: Vec<PathBuf>,
+}
+
+impl ProgramCluster {
+    /// Returns the mounts for a plan of the given format.
+    #[doc(hidden)]
+    pub fn mounts(&self, plan_format: u32) -> Mounts {
+        let project = match (&self.file, &self.maelstrom) {
+            // Real-time runs have no private file system.
+            _ if self.real_time => None,
+            // Older capsules were recorded with the host's path, and may only replay with that path.
+            _ if plan_format < PROGRAMS_FORMAT => None,
+            (Some(_), _) => Some(self.here()),
+            // `netsplit maelstrom test` has no config file, only the absolute path of a program.
+            (None, Some(_)) => Path::new(self.command[0].as_str()).parent().map(Path::to_owned),
+            (None, None) => None,
+        };
+        Mounts {
+            // A capsule can be replayed where its config file's directory does not exist, if the commands do not use that directory.
+            project: project
+                .filter(|project| project.is_absolute() && project.is_dir() && !is_system_directory(project)),
+            shared: self.share.iter().map(|directory| self.here().join(directory)).collect(),
+        }
+    }
+}
+
+/// Installed programs such as `/usr/bin/python3` must keep their paths, which are the same in every checkout anyway.
+fn is_system_directory(directory: &Path) -> bool {
+    ["/usr/local/bin", "/usr/bin", "/bin"].iter().any(|programs| Path::new(programs).starts_with(directory))
+}
+
+impl Mounts {
+    /// Returns the path at which nodes see a host path.
+    pub fn path_in_node(&self, host_path: PathBuf) -> PathBuf {
+        match self.project.as_ref().and_then(|project| host_path.strip_prefix(project).ok()) {
+            Some(relative) => Path::new(PROJECT_DIRECTORY).components().chain(relative.components()).collect(),
+            None => host_path,
+        }
+    }
+
+    /// Returns the program at a path, with these directories mounted.
+    pub fn program(&self, path: PathBuf) -> Program {
+        let program = Program::new(self.path_in_node(path));
+        self.shared.iter().fold(self.project.iter().fold(program, Program::project), Program::share)
+    }
+}

@@ -1,0 +1,144 @@
+//! The interface through which the core calls `netsplit-programs` for the operations on a config.
+//!
+//! That crate registers a [`ProgramPlugin`] at link time. See the [crate documentation](crate#link-time-registration).
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::future::LocalBoxFuture;
+use netsplit_checker::Value;
+use netsplit_runtime::net::Net;
+use netsplit_runtime::net::call::CallError;
+use netsplit_runtime::system::System;
+use netsplit_workloads::{Op, Workload};
+
+use super::node_program::NodeProgram;
+use super::ready_made::ReadyMade;
+use super::request::Request;
+use super::{ProgramCluster, Programs};
+
+/// Everything that `netsplit-programs` provides to the core.
+pub struct ProgramPlugin {
+    /// The operations on a config.
+    pub support: &'static dyn ProgramSupport,
+    /// The built-in servers.
+    pub servers: &'static [ReadyMade],
+    /// The protocol of client programs.
+    pub lines: LineProtocol,
+}
+
+/// The operations on a config for real programs.
+pub trait ProgramSupport: Sync {
+    /// Parses and validates a config file. An error has a line number and a message.
+    fn parse(&self, text: &str) -> Result<ProgramCluster, (usize, String)>;
+
+    /// Returns the config's name and guarantees as a system under test.
+    fn system(&self, cluster: &ProgramCluster) -> &'static System;
+
+    /// Returns the workloads that the config defines. The first one is the default.
+    fn workloads(&self, cluster: &ProgramCluster) -> Vec<&'static Workload>;
+
+    /// Returns the program of each node, with its placeholders filled in.
+    fn node_programs(&self, cluster: &ProgramCluster, nodes: &[String], seed: u64) -> BTreeMap<String, NodeProgram>;
+
+    /// Returns the SHA-256 of each program and file that the config names.
+    fn identity(&self, cluster: &ProgramCluster) -> Programs;
+
+    /// Allows the current process to run the config's programs.
+    fn allow(&self, cluster: &ProgramCluster);
+
+    /// Allows later processes of the same user to run the config's programs.
+    fn remember(&self, cluster: &ProgramCluster);
+
+    /// Returns a reader that sends a request of the `[monotonic]` table to `node`.
+    fn number_reader(
+        &self,
+        cluster: &ProgramCluster,
+        net: &Net,
+        node: Arc<str>,
+        request: Request,
+        deadline: Duration,
+    ) -> Box<dyn NumberReader>;
+}
+
+/// Reads a number that must never decrease, such as a node's term.
+pub trait NumberReader {
+    /// Returns the current value, or the reason why the node did not provide one.
+    fn read(&mut self) -> LocalBoxFuture<'_, Result<i128, String>>;
+}
+
+/// The outcome of an operation, or the reason why a line is not a valid response.
+pub type ParsedResponse = Result<Result<Value, CallError>, String>;
+
+/// Encodes and decodes the lines that netsplit exchanges with a client program.
+pub struct LineProtocol {
+    /// Returns the line that requests an operation.
+    pub request: fn(node: &str, address: &str, op: &Op) -> String,
+    /// Parses the line that responds to an operation.
+    pub response: fn(workload: &str, op: &Op, line: &str) -> ParsedResponse,
+    /// Returns the name or address of the node that served the operation, if the response has one.
+    pub responder: fn(line: &str) -> Option<String>,
+}
+
+inventory::collect!(ProgramPlugin);
+
+fn find_program_plugin() -> Option<&'static ProgramPlugin> {
+    inventory::iter::<ProgramPlugin>.into_iter().next()
+}
+
+fn program_plugin() -> &'static ProgramPlugin {
+    find_program_plugin().expect("every crate that accepts a config for real programs links `netsplit-programs`")
+}
+
+/// Returns the operations on configs. Panics if `netsplit-programs` is not linked.
+pub(crate) fn programs() -> &'static dyn ProgramSupport {
+    program_plugin().support
+}
+
+/// Returns the protocol of client programs. Panics if `netsplit-programs` is not linked.
+pub(crate) fn line_protocol() -> &'static LineProtocol {
+    &program_plugin().lines
+}
+
+/// Returns the built-in servers, or an empty list if `netsplit-programs` is not linked.
+pub(crate) fn built_in_servers() -> &'static [ReadyMade] {
+    find_program_plugin().map_or(&[], |plugin| plugin.servers)
+}
+
+impl ProgramCluster {
+    /// Allows the current process to run the config's programs.
+    pub fn allow(&self) {
+        programs().allow(self);
+    }
+
+    /// Returns the program of each of `nodes` with its placeholders filled in. `{here}` is the config file's directory
+    /// on the host.
+    pub fn programs(&self, nodes: &[String], seed: u64) -> BTreeMap<String, NodeProgram> {
+        programs().node_programs(self, nodes, seed)
+    }
+
+    /// Allows later processes of the same user to run the config's programs.
+    #[doc(hidden)]
+    pub fn remember(&self) {
+        programs().remember(self);
+    }
+
+    /// Returns the SHA-256 of each program and file that the config names.
+    #[doc(hidden)]
+    pub fn identity(&self) -> Programs {
+        programs().identity(self)
+    }
+
+    /// Returns the config's name and guarantees as a system under test.
+    #[doc(hidden)]
+    pub fn system(&self) -> &'static System {
+        programs().system(self)
+    }
+
+    /// Returns the workloads that the config defines. The first one is the default.
+    #[doc(hidden)]
+    pub fn workloads(&self) -> Vec<&'static Workload> {
+        programs().workloads(self)
+    }
+}

@@ -1,0 +1,237 @@
+//! A request as a cluster file has it.
+//!
+//! ```toml
+//! read = { get = "/kv/{key}", none = 404, value = "/node/value" }
+//! write = { redis = ["SET", "{key}", "{value}"] }
+//! cas = { sql = "UPDATE kv SET v = {value} WHERE k = '{key}' AND v = {old}" }
+//! ```
+
+use std::collections::BTreeMap;
+use std::sync::LazyLock;
+
+use super::request_config::RequestOptions;
+use super::template::{OfRequest, Template};
+use super::words::Words;
+
+/// The placeholder for the value in a text pattern.
+pub const VALUE: &str = "{value}";
+
+/// A SQL wire protocol.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Dialect {
+    /// The PostgreSQL protocol.
+    Postgres,
+    /// The MySQL protocol.
+    Mysql,
+}
+
+/// One request: over HTTP by the method that it names, or over the protocol of Redis, PostgreSQL or MySQL.
+///
+/// The keys `unknown`, `user`, `password` and `database`, and texts in `ok`, `refused` and `none`, have no fields. Set them by
+/// deserializing a request. They are stored with its path, command or statement.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Request {
+    /// The path of a GET.
+    pub get: Option<Template<OfRequest>>,
+    /// The path of a PUT.
+    pub put: Option<Template<OfRequest>>,
+    /// The path of a POST.
+    pub post: Option<Template<OfRequest>>,
+    /// The path of a PATCH.
+    pub patch: Option<Template<OfRequest>>,
+    /// The path of a DELETE.
+    pub delete: Option<Template<OfRequest>>,
+    /// The words of a command of Redis.
+    pub redis: Option<Words<OfRequest>>,
+    /// A statement for PostgreSQL, and for what speaks its protocol.
+    pub sql: Option<Template<OfRequest>>,
+    /// A statement for MySQL, and for what speaks its protocol.
+    pub mysql: Option<Template<OfRequest>>,
+    /// The port that it goes to, if not that of the cluster.
+    pub port: Option<u16>,
+    /// What is sent over HTTP.
+    pub body: Option<Template<OfRequest>>,
+    /// Headers, by their names.
+    pub headers: BTreeMap<String, Template<OfRequest>>,
+    /// The status that says that there is nothing; 404 if left out.
+    pub none: Option<u16>,
+    /// More statuses than 2xx that say that the request was done.
+    pub ok: Vec<u16>,
+    /// An error with one of these texts says that the request had no effect, and that another node may do it.
+    pub unavailable: Vec<String>,
+    /// Where a refusal names the node to ask, written as `value` is.
+    pub redirect: Option<String>,
+    /// The header that has the value, in the place of the body.
+    pub header: Option<String>,
+    /// More statuses that say that the request had no effect.
+    pub refused: Vec<u16>,
+    /// Where in an answer the value is: a JSON pointer (RFC 6901), or a text around `{value}`; both may have `{key}`.
+    /// All of the answer if left out. Where something is to be done,
+    /// nothing or `false` there says that it was refused.
+    pub value: Option<String>,
+    /// Whether the value comes in base64.
+    pub base64: bool,
+}
+
+/// What a request is, told by its first word.
+#[derive(Clone, Copy, Debug)]
+pub enum Call<'r> {
+    /// A method and a path.
+    Http(&'static str, &'r Template<OfRequest>),
+    /// The words of a command.
+    Redis(&'r [Template<OfRequest>]),
+    /// A statement.
+    Sql(Dialect, &'r Template<OfRequest>),
+}
+
+impl Request {
+    fn calls(&self) -> Vec<Call<'_>> {
+        let methods = [
+            ("GET", &self.get),
+            ("PUT", &self.put),
+            ("POST", &self.post),
+            ("PATCH", &self.patch),
+            ("DELETE", &self.delete),
+        ];
+        let http = methods.into_iter().filter_map(|(method, path)| Some(Call::Http(method, path.as_ref()?)));
+        let sql = [(Dialect::Postgres, &self.sql), (Dialect::Mysql, &self.mysql)];
+        let sql = sql.into_iter().filter_map(|(dialect, text)| Some(Call::Sql(dialect, text.as_ref()?)));
+        http.chain(self.redis.as_deref().map(Call::Redis)).chain(sql).collect()
+    }
+
+    /// What is asked.
+    pub fn call(&self) -> Call<'_> {
+        self.calls()[0]
+    }
+
+    /// Returns the settings that are not public fields.
+    pub fn options(&self) -> &RequestOptions {
+        static DEFAULT: LazyLock<RequestOptions> = LazyLock::new(RequestOptions::default);
+        self.templates().next().and_then(Template::request_options).unwrap_or(&DEFAULT)
+    }
+
+    /// Stores the settings in the template of the path, the statement or the command's first word.
+    pub fn set_options(&mut self, options: RequestOptions) {
+        let Request { get, put, post, patch, delete, redis, sql, mysql, .. } = self;
+        let texts = [get, put, post, patch, delete, sql, mysql].into_iter().flatten();
+        if let Some(template) = texts.chain(redis.as_mut().map(Words::first_mut)).next() {
+            template.set_request_options(options);
+        }
+    }
+
+    /// Returns all statuses in `none`.
+    pub fn none_statuses(&self) -> impl Iterator<Item = u16> {
+        self.none.into_iter().chain(self.options().more_none.statuses.iter().copied())
+    }
+
+    /// Returns whether the request selects a part of the response as its value.
+    pub fn has_selector(&self) -> bool {
+        self.value.is_some() || self.header.is_some()
+    }
+
+    /// Its statement, if it is SQL.
+    pub fn statement(&self) -> Option<(Dialect, &Template<OfRequest>)> {
+        if let Call::Sql(dialect, text) = self.call() { Some((dialect, text)) } else { None }
+    }
+
+    /// Whether it tells objects apart, by what it sends or by where it finds the value.
+    pub fn has_key(&self) -> bool {
+        self.names("key") || self.value.as_ref().is_some_and(|value| value.contains("{key}"))
+    }
+
+    /// Whether what is sent has anything in braces.
+    pub fn has_placeholder(&self) -> bool {
+        self.templates().any(|text| text.names().next().is_some())
+    }
+
+    /// Every text in it.
+    pub fn templates(&self) -> impl Iterator<Item = &Template<OfRequest>> {
+        let of_call = self.calls().into_iter().flat_map(|call| match call {
+            Call::Http(_, text) | Call::Sql(_, text) => std::slice::from_ref(text).iter(),
+            Call::Redis(words) => words.iter(),
+        });
+        of_call.chain(&self.body).chain(self.headers.values())
+    }
+
+    /// Whether it is about this placeholder.
+    pub fn names(&self, placeholder: &str) -> bool {
+        self.templates().any(|text| text.names().any(|name| name == placeholder))
+    }
+
+    /// An `Err` says what can't be, and what to write.
+    pub fn check(&self) -> Result<(), String> {
+        match self.calls().as_slice() {
+            [Call::Redis(_) | Call::Sql(..)] if self.body.is_some() || !self.headers.is_empty() => {
+                return Err(
+                    "only HTTP has a `body` and `headers`; put the whole command in `redis`, `sql` or `mysql`".into()
+                );
+            }
+            [Call::Redis(_) | Call::Sql(..)] if self.header.is_some() || !self.ok.is_empty() => {
+                return Err("only HTTP has `header` and statuses in `ok`; remove them".into());
+            }
+            [Call::Http(_, path)] if !path.as_str().starts_with('/') => {
+                return Err(format!("the path `{}` must begin with `/`", path.as_str()));
+            }
+            [_] => {}
+            _ => {
+                let ways = "`get`, `put`, `post`, `patch`, `delete`, `redis`, `sql` or `mysql`";
+                return Err(format!("a request needs exactly one of {ways}, such as `{{ get = \"/kv/{{key}}\" }}`"));
+            }
+        }
+        for (key, place) in [("value", &self.value), ("redirect", &self.redirect)] {
+            if let Some(place) = place.as_ref().filter(|it| !it.starts_with('/') && it.matches(VALUE).count() != 1) {
+                return Err(format!(
+                    "`{key}` must be a JSON pointer or a text pattern with one `{VALUE}`; for a JSON member, write `/{place}`"
+                ));
+            }
+        }
+        let RequestOptions { ok_texts, refused_texts, more_none, unknown, .. } = self.options();
+        let texts = [ok_texts, refused_texts, &unknown.texts, &more_none.texts];
+        if texts.into_iter().flatten().chain(&self.unavailable).any(String::is_empty) {
+            return Err("an empty string would match every error and response; list the words to look for".into());
+        }
+        let keys = ["ok", "refused", "unknown", "none"];
+        no_overlap(&keys, &[&self.ok, &self.refused, &unknown.statuses]).and_then(|()| no_overlap(&keys, &texts))
+    }
+}
+
+/// Rejects an entry that is in two of the lists, which are named by `keys`.
+fn no_overlap<T: Ord + std::fmt::Debug>(keys: &[&str], lists: &[&Vec<T>]) -> Result<(), String> {
+    let mut seen = BTreeMap::new();
+    for (key, entry) in keys.iter().zip(lists).flat_map(|(key, list)| list.iter().map(move |entry| (key, entry))) {
+        if let Some(other) = seen.insert(entry, key).filter(|other| *other != key) {
+            return Err(format!("{entry:?} cannot be both `{other}` and `{key}`"));
+        }
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn request(toml: &str) -> Result<Request, String> {
+        toml::from_str(toml).map_err(|error: toml::de::Error| error.message().to_owned())
+    }
+
+    #[test]
+    fn a_request_has_one_way_to_be_sent() {
+        for (wrong, word) in [
+            ("body = \"x\"", "exactly one of"),
+            ("get = \"/\"\nput = \"/\"", "exactly one of"),
+            ("get = \"kv\"", "begin with `/`"),
+            ("redis = []", "at least one word"),
+            ("redis = [\"GET\"]\nbody = \"x\"", "only HTTP has a `body`"),
+            ("get = \"/\"\nvalue = \"a\"", "write `/a`"),
+            ("get = '/'\nredirect = '{value} {value}'", "one `{value}`"),
+            ("get = '/'\nunavailable = ['']", "every error"),
+            ("get = '/'\nok = [503]\nrefused = [503]", "both"),
+            ("mysql = 'DO 1'\nok = [302]", "only HTTP"),
+            ("get = \"/\"\nnone = 7", "not an HTTP status"),
+            ("get = '/'\nok = ['a']\nunknown = ['a']", "both `ok` and `unknown`"),
+        ] {
+            let error = request(wrong).expect_err("the request is invalid");
+            assert!(error.contains(word), "{error}");
+        }
+    }
+}

@@ -1,0 +1,268 @@
+//! The serialized form of a [`Request`] in config files and capsules.
+//!
+//! `Request` is a public struct that callers may build with a struct literal, so it cannot gain fields. The keys that it has no field
+//! for are collected in [`RequestOptions`], which is stored in the template that holds the request's path, command or statement.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use serde::de::{Error, SeqAccess, Visitor};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+use super::request::Request;
+use super::template::{OfRequest, Template};
+use super::words::Words;
+
+/// The settings of a request that are not public fields of [`Request`].
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct RequestOptions {
+    /// The strings in `ok`.
+    pub ok_texts: Vec<String>,
+    /// The strings in `refused`.
+    pub refused_texts: Vec<String>,
+    /// The entries of `none` other than its first status, which is [`Request::none`].
+    pub more_none: Matchers,
+    /// The responses that leave the outcome unknown.
+    pub unknown: Matchers,
+    /// The credentials for Redis and SQL requests.
+    pub login: Login,
+}
+
+/// The credentials and the database of a Redis or SQL connection. `None` selects the protocol's default.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Login {
+    /// The user name.
+    pub user: Option<String>,
+    /// The password.
+    pub password: Option<String>,
+    /// The database to select.
+    pub database: Option<String>,
+}
+
+impl Login {
+    /// Fills the unset keys from `defaults`.
+    pub fn or(self, defaults: &Login) -> Login {
+        let Login { user, password, database } = defaults.clone();
+        Login { user: self.user.or(user), password: self.password.or(password), database: self.database.or(database) }
+    }
+}
+
+/// HTTP statuses and response texts, written as one entry or as a mixed list: `[503, "no quorum"]`.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Matchers {
+    /// The HTTP status codes to match.
+    pub statuses: Vec<u16>,
+    /// The strings to look for in a response.
+    pub texts: Vec<String>,
+}
+
+impl Matchers {
+    /// Returns whether there is nothing to match.
+    pub fn is_empty(&self) -> bool {
+        self.statuses.is_empty() && self.texts.is_empty()
+    }
+}
+
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields, expecting = "a request, such as { get = \"/kv/{key}\" }")]
+struct RequestConfig {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    get: Option<Template<OfRequest>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    put: Option<Template<OfRequest>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    post: Option<Template<OfRequest>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    patch: Option<Template<OfRequest>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    delete: Option<Template<OfRequest>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    redis: Option<Words<OfRequest>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    sql: Option<Template<OfRequest>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    mysql: Option<Template<OfRequest>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    port: Option<u16>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    body: Option<Template<OfRequest>>,
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    headers: BTreeMap<String, Template<OfRequest>>,
+    #[serde(skip_serializing_if = "Matchers::is_empty", serialize_with = "serialize_none")]
+    none: Matchers,
+    #[serde(skip_serializing_if = "Matchers::is_empty")]
+    ok: Matchers,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    unavailable: Vec<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    redirect: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    header: Option<String>,
+    #[serde(skip_serializing_if = "Matchers::is_empty")]
+    refused: Matchers,
+    #[serde(skip_serializing_if = "Matchers::is_empty")]
+    unknown: Matchers,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    value: Option<String>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    base64: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    user: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    password: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    database: Option<String>,
+}
+
+impl<'de> Deserialize<'de> for Request {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Request, D::Error> {
+        let mut config = RequestConfig::deserialize(deserializer)?;
+        let mut request = Request {
+            get: config.get,
+            put: config.put,
+            post: config.post,
+            patch: config.patch,
+            delete: config.delete,
+            redis: config.redis,
+            sql: config.sql,
+            mysql: config.mysql,
+            port: config.port,
+            body: config.body,
+            headers: config.headers,
+            none: (!config.none.statuses.is_empty()).then(|| config.none.statuses.remove(0)),
+            ok: config.ok.statuses,
+            unavailable: config.unavailable,
+            redirect: config.redirect,
+            header: config.header,
+            refused: config.refused.statuses,
+            value: config.value,
+            base64: config.base64,
+        };
+        request.set_options(RequestOptions {
+            ok_texts: config.ok.texts,
+            refused_texts: config.refused.texts,
+            more_none: config.none,
+            unknown: config.unknown,
+            login: Login { user: config.user, password: config.password, database: config.database },
+        });
+        request.check().map_err(Error::custom)?;
+        Ok(request)
+    }
+}
+
+impl Serialize for Request {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let (request, options) = (self.clone(), self.options().clone());
+        let config = RequestConfig {
+            get: request.get,
+            put: request.put,
+            post: request.post,
+            patch: request.patch,
+            delete: request.delete,
+            redis: request.redis,
+            sql: request.sql,
+            mysql: request.mysql,
+            port: request.port,
+            body: request.body,
+            headers: request.headers,
+            none: Matchers { statuses: self.none_statuses().collect(), texts: options.more_none.texts },
+            ok: Matchers { statuses: request.ok, texts: options.ok_texts },
+            unavailable: request.unavailable,
+            redirect: request.redirect,
+            header: request.header,
+            refused: Matchers { statuses: request.refused, texts: options.refused_texts },
+            unknown: options.unknown,
+            value: request.value,
+            base64: request.base64,
+            user: options.login.user,
+            password: options.login.password,
+            database: options.login.database,
+        };
+        config.serialize(serializer)
+    }
+}
+
+/// Writes a single status as a number, which is how stored capsules have it.
+fn serialize_none<S: Serializer>(none: &Matchers, serializer: S) -> Result<S::Ok, S::Error> {
+    match (none.statuses.as_slice(), none.texts.as_slice()) {
+        ([status], []) => serializer.serialize_u16(*status),
+        _ => none.serialize(serializer),
+    }
+}
+
+impl Serialize for Matchers {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        #[derive(Serialize)]
+        #[serde(untagged)]
+        enum Entry<'a> {
+            Status(u16),
+            Text(&'a str),
+        }
+        let statuses = self.statuses.iter().copied().map(Entry::Status);
+        serializer.collect_seq(statuses.chain(self.texts.iter().map(|text| Entry::Text(text))))
+    }
+}
+
+impl<'de> Deserialize<'de> for Matchers {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Matchers, D::Error> {
+        deserializer.deserialize_any(MatchersVisitor)
+    }
+}
+
+struct MatchersVisitor;
+
+impl<'de> Visitor<'de> for MatchersVisitor {
+    type Value = Matchers;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("HTTP statuses or response texts, such as [503, \"no quorum\"]")
+    }
+
+    fn visit_i64<E: Error>(self, number: i64) -> Result<Matchers, E> {
+        let status = u16::try_from(number).ok().filter(|status| (100..600).contains(status)).ok_or_else(|| {
+            E::custom(format!("{number} is not an HTTP status (100 to 599); write an error code as \"{number}\""))
+        })?;
+        Ok(Matchers { statuses: vec![status], texts: Vec::new() })
+    }
+
+    fn visit_u64<E: Error>(self, number: u64) -> Result<Matchers, E> {
+        self.visit_i64(number.try_into().unwrap_or(i64::MAX))
+    }
+
+    fn visit_str<E: Error>(self, text: &str) -> Result<Matchers, E> {
+        Ok(Matchers { statuses: Vec::new(), texts: vec![text.to_owned()] })
+    }
+
+    fn visit_unit<E: Error>(self) -> Result<Matchers, E> {
+        Ok(Matchers::default())
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(self, mut entries: A) -> Result<Matchers, A::Error> {
+        let mut all = Matchers::default();
+        while let Some(Matchers { statuses, texts }) = entries.next_element()? {
+            all.statuses.extend(statuses);
+            all.texts.extend(texts);
+        }
+        Ok(all)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn every_key_survives_a_capsule() {
+        for config in [
+            json!({ "get": "/", "none": 204, "ok": [302], "refused": [503] }),
+            json!({ "put": "/", "none": [204, 410, "gone"], "ok": [302, "a"], "refused": ["b"], "unknown": [400, "c"] }),
+            json!({ "redis": ["GET", "k"], "user": "u", "password": "p", "database": "1" }),
+            json!({ "mysql": "DO 1", "password": "" }),
+        ] {
+            let request: Request = serde_json::from_value(config.clone()).unwrap();
+            assert_eq!(serde_json::to_value(&request).unwrap(), config);
+        }
+    }
+}

@@ -1,0 +1,31 @@
+//! Selects the client behavior that a plan was recorded with, so that stored capsules replay.
+
+use super::ProgramCluster;
+
+/// The plan format of new runs of real programs. Plans of simulated systems keep [`crate::plan::FORMAT`].
+pub const PROGRAMS_FORMAT: u32 = 5;
+
+/// The behavior of the clients in a plan.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ClientVersion {
+    /// Format 4 without a date. In addition to the differences of `Format4`, clients do not retry by default, and a client
+    /// program is restarted after an `info`.
+    Format4Undated,
+    /// Clients retry a write after HTTP 429, take any 2xx status or non-null reply as success, send no `Content-Length` with an
+    /// empty body, and do not probe set membership.
+    Format4,
+    /// The behavior of new plans.
+    Current,
+}
+
+impl ProgramCluster {
+    /// Returns the client behavior for this cluster in a plan of the given format.
+    #[doc(hidden)]
+    pub fn client_version(&self, plan_format: u32) -> ClientVersion {
+        match (plan_format, &self.date) {
+            (PROGRAMS_FORMAT.., _) => ClientVersion::Current,
+            (_, Some(_)) => ClientVersion::Format4,
+            (_, None) => ClientVersion::Format4Undated,
+        }
+    }
+}

@@ -1,0 +1,77 @@
+//! A command: the words of a list, or a text that is split at its spaces.
+
+use std::fmt;
+use std::marker::PhantomData;
+use std::ops::Deref;
+
+use serde::de::{Error, SeqAccess, Visitor};
+use serde::{Deserialize, Deserializer, Serialize};
+
+use super::template::{Place, Template};
+
+/// The words of a command, at least one.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[serde(transparent, bound = "")]
+pub struct Words<P>(Vec<Template<P>>);
+
+impl<P> Words<P> {
+    /// Returns the first word.
+    pub fn first_mut(&mut self) -> &mut Template<P> {
+        &mut self.0[0]
+    }
+
+    /// Changes some of the words.
+    pub fn map(self, change: impl FnMut(Template<P>) -> Template<P>) -> Words<P> {
+        Words(self.0.into_iter().map(change).collect())
+    }
+
+    /// Puts other words in the place of some.
+    pub fn flat_map(self, change: impl FnMut(Template<P>) -> Vec<Template<P>>) -> Words<P> {
+        Words(self.0.into_iter().flat_map(change).collect())
+    }
+}
+
+impl<P> Deref for Words<P> {
+    type Target = [Template<P>];
+
+    fn deref(&self) -> &[Template<P>] {
+        &self.0
+    }
+}
+
+impl<'de, P: Place> Deserialize<'de> for Words<P> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Words<P>, D::Error> {
+        let words = deserializer.deserialize_any(OneOrMany(PhantomData))?;
+        if words.is_empty() {
+            return Err(Error::custom("a command needs at least one word"));
+        }
+        Ok(Words(words))
+    }
+}
+
+struct OneOrMany<P>(PhantomData<P>);
+
+impl<'de, P: Place> Visitor<'de> for OneOrMany<P> {
+    type Value = Vec<Template<P>>;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a command, such as \"./store --port 80\" or [\"./store\", \"--port\", \"80\"]")
+    }
+
+    fn visit_str<E: Error>(self, text: &str) -> Result<Vec<Template<P>>, E> {
+        if text.contains(['"', '\'', '\\', '$', '|', '>', '<']) {
+            return Err(E::custom(
+                "commands do not run in a shell, so quotes, `$`, pipes and redirections have no effect; use a list such as [\"./store\", \"a b\"] or [\"sh\", \"-c\", \"...\"]",
+            ));
+        }
+        text.split_whitespace().map(|word| Template::new(word).map_err(E::custom)).collect()
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(self, mut words: A) -> Result<Vec<Template<P>>, A::Error> {
+        let mut all = Vec::new();
+        while let Some(word) = words.next_element()? {
+            all.push(word);
+        }
+        Ok(all)
+    }
+}

@@ -1,0 +1,71 @@
+//! The properties in which Rust nodes, real programs and Maelstrom nodes differ.
+
+use netsplit_nemesis::Nemesis;
+
+/// The properties of a [`Deployment`](super::Deployment).
+///
+/// Code that treats the kinds of nodes differently reads the property that it depends on. It does not test for a kind.
+#[derive(Clone, Copy)]
+#[expect(clippy::struct_excessive_bools, reason = "the properties are independent of each other")]
+pub struct Settings {
+    /// The default number of nodes that receive client requests.
+    pub default_nodes: usize,
+    /// Nemeses that replace the registered nemeses of the same name.
+    pub nemesis_overrides: &'static [Nemesis],
+    /// The length of the fault-free intervals between faults, in thousandths of the default length.
+    pub calm_permille: u32,
+    /// The default nemeses are the ones that were chosen for servers.
+    pub uses_server_fault_mix: bool,
+    /// Connections survive a partition and retransmit with exponential backoff, as they do on Linux.
+    pub has_tcp_backoff: bool,
+    /// The reason why a run cannot be replayed, or `None` if runs are deterministic.
+    pub no_replay_reason: Option<&'static str>,
+    /// The nodes run in the engine. A capsule records the engine's version, and a report lists the engine's limits.
+    pub uses_engine: bool,
+    /// A run needs much more CPU time than its recording shows, so shrinking and campaigns use larger, real-time limits.
+    pub has_expensive_runs: bool,
+    /// The nodes need the time before the main phase to start, so shrinking does not remove that time.
+    pub needs_startup_time: bool,
+    /// A correct node may miss a deadline even in a run without faults.
+    pub may_miss_deadlines: bool,
+    /// Clients may send a request to a different node than the one in the plan.
+    pub may_redirect_requests: bool,
+    /// The nodes do not publish their role, so netsplit infers the leader from their responses.
+    pub infers_leader: bool,
+    /// The nodes may be set up incorrectly, so a run in which no request succeeds shows nothing about the system.
+    pub may_be_misconfigured: bool,
+    /// A config file defines how the nodes start and how clients call them. netsplit looks for mistakes in that file.
+    pub diagnoses_config: bool,
+    /// The exit of a program is checked as a possible crash or restart loop.
+    pub checks_exits: bool,
+    /// The logs come from third-party code, so reports clean up, rank and quote their lines.
+    pub has_unstructured_logs: bool,
+    /// netsplit knows the system's design and guarantees. Otherwise, a report describes only what the run recorded.
+    pub has_known_design: bool,
+    /// A run is inconclusive if none of its faults had an effect.
+    pub requires_effective_fault: bool,
+}
+
+impl Settings {
+    /// The settings of Rust nodes inside the simulation.
+    pub const RUST_NODES: Settings = Settings {
+        default_nodes: 5,
+        nemesis_overrides: &[],
+        calm_permille: 1000,
+        uses_server_fault_mix: false,
+        has_tcp_backoff: false,
+        no_replay_reason: None,
+        uses_engine: false,
+        has_expensive_runs: false,
+        needs_startup_time: false,
+        may_miss_deadlines: false,
+        may_redirect_requests: false,
+        infers_leader: false,
+        may_be_misconfigured: false,
+        diagnoses_config: false,
+        checks_exits: false,
+        has_unstructured_logs: false,
+        has_known_design: true,
+        requires_effective_fault: true,
+    };
+}

@@ -1,0 +1,276 @@
+//! A case: a plan that can be run, with what its names mean. A plan is data, and may come from a file; whoever has a case
+//! knows that the plan's names are registered, that its sizes are bearable, and that its system serves its workload.
+
+use std::collections::BTreeSet;
+use std::ops::Deref;
+use std::time::Duration;
+
+use netsplit_checker::Checker;
+use netsplit_nemesis::lull::{self, LULL};
+use netsplit_nemesis::uneven_disks::UNEVEN_DISKS;
+use netsplit_nemesis::{CLIENTS, Cluster, Step};
+use netsplit_runtime::net::Net;
+use netsplit_runtime::node::REDIS;
+use netsplit_runtime::node::dice::dice;
+use netsplit_runtime::system::{Claim, System};
+use netsplit_workloads::{Client, Planned, Promise, Shape, Workload};
+
+use crate::cluster::{PROGRAMS_FORMAT, ProgramCluster};
+use crate::deployment::{self, Deployment, Settings};
+use crate::plan::SYNC_TAKES;
+use crate::plan::faults::Faults;
+use crate::plan::limits::{self, MAX_STEPS, MOST_CLIENTS, MOST_LENGTH_MS, MOST_NODES, MOST_OPERATIONS, within};
+use crate::plan::{BadConfig, Config, FORMAT, Plan};
+use crate::recording::error_kinds::ErrorKinds;
+use crate::registry::Registry;
+
+/// A plan, and what its names mean. It reads like its plan.
+#[derive(Clone)]
+pub struct Case {
+    /// The plan. Who changes it asks [`Case::with`] for the case of the changed one.
+    pub plan: Plan,
+    /// The system under test.
+    pub system: &'static System,
+    /// What its clients do.
+    pub workload: &'static Workload,
+    /// Where the names were looked up.
+    pub registry: Registry,
+}
+
+impl Deref for Case {
+    type Target = Plan;
+
+    fn deref(&self) -> &Plan {
+        &self.plan
+    }
+}
+
+/// What a case is, but for what is code.
+impl std::fmt::Debug for Case {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        self.plan.fmt(f)
+    }
+}
+
+fn milliseconds(duration: Duration) -> u64 {
+    u64::try_from(duration.as_millis()).unwrap_or(u64::MAX)
+}
+
+impl Case {
+    /// The case of `seed`.
+    pub fn draw(seed: u64, config: &Config, registry: &Registry) -> Result<Case, BadConfig> {
+        let length_ms = milliseconds(config.time_limit);
+        within("the number of nodes", config.nodes as u64, 1, MOST_NODES)?;
+        within("the number of clients", config.clients as u64, 1, MOST_CLIENTS)?;
+        within("the duration in milliseconds", length_ms, 100, MOST_LENGTH_MS)?;
+        within("the rate", u64::from(config.rate), 1, 100_000)?;
+        let operations = u64::from(config.rate) * length_ms / 1000;
+        within("the number of operations", operations, 0, MOST_OPERATIONS)?;
+        // A cluster that was built in code or read from a campaign directory has not been validated yet.
+        if let Some(reason) = registry.deployment().flaw() {
+            return Err(BadConfig::Inconsistent(reason));
+        }
+        let steps = operations * registry.cluster().map_or(1, ProgramCluster::max_steps_per_operation);
+        within("operations × the maximum transaction length", steps, 0, MAX_STEPS)?;
+        let system = registry.system(&config.system)?;
+        let workload = registry.workload(&config.workload)?;
+        let deployment = registry.deployment();
+        let nodes = deployment::node_names(registry.cluster(), config.nodes);
+        let asked = deployment::asked(registry.cluster(), &nodes);
+        let shape =
+            Shape { nodes: asked.clone(), clients: config.clients, length: config.time_limit, rate: config.rate };
+        let cluster = cluster(system, &nodes);
+        let mut scripts = deployment.scripts(workload, seed, &shape);
+        if registry.nemeses_named(&config.nemesis)?.iter().any(|nemesis| nemesis.name == LULL.name) {
+            let lulls = lull::draw(&mut dice(seed, LULL.name), length_ms);
+            let is_asked = |planned: &Planned| !lulls.iter().any(|lull| lull.contains(&planned.at_ms));
+            for script in &mut scripts {
+                script.retain(is_asked);
+            }
+        }
+        let setup = (workload.setup)(&scripts);
+        let timing = deployment.timing(config.rate, config.clients, !setup.is_empty());
+        let start_ms = milliseconds(timing.start);
+        for planned in scripts.iter_mut().flatten() {
+            planned.at_ms = planned.at_ms.saturating_add(start_ms);
+        }
+        let Faults { swarm, mut schedule, dead, syncs_ms } = Faults::draw(seed, config, system, &cluster, registry)?;
+        for step in &mut schedule {
+            step.at_ms = step.at_ms.saturating_add(start_ms);
+        }
+        let mut latencies = config.latency.draw(seed, &cluster);
+        for link in &mut latencies {
+            // The clients are always the second host of their links.
+            let fixed_ms = if link.b == CLIENTS { timing.client_link_ms } else { timing.node_link_ms };
+            link.ms = fixed_ms.unwrap_or(link.ms);
+        }
+        let plan = Plan {
+            format: if registry.cluster().is_some() { PROGRAMS_FORMAT } else { FORMAT },
+            seed,
+            system: system.name.into(),
+            workload: workload.name.into(),
+            nemesis: registry.normalize_nemeses(&config.nemesis)?,
+            redis: config.redis,
+            cluster: registry.cluster().cloned(),
+            tick_ms: timing.tick_ms,
+            latencies,
+            syncs_ms,
+            length_ms: start_ms.saturating_add(length_ms),
+            setup,
+            start_ms,
+            quiet_ms: milliseconds(timing.quiet),
+            recovery_ms: milliseconds(timing.recovery),
+            deadline_ms: milliseconds(timing.deadline),
+            swarm,
+            schedule,
+            finale_nodes: asked.into_iter().filter(|node| !dead.contains(node)).collect(),
+            dead,
+            finale: (workload.finale)(&scripts),
+            scripts,
+            nodes,
+        };
+        Case::of(plan, registry)
+    }
+
+    /// The case of a plan from anywhere; an `Err` if it can't be run, or is larger than a run may be.
+    pub fn of(plan: Plan, registry: &Registry) -> Result<Case, BadConfig> {
+        if let Some(reason) = deployment::of(plan.cluster.as_ref()).flaw() {
+            return Err(BadConfig::Inconsistent(reason));
+        }
+        let registry = &registry.of_runs(plan.cluster.as_ref());
+        let system = registry.system(&plan.system)?;
+        let workload = registry.workload(&plan.workload)?;
+        registry.served(workload, system)?;
+        limits::check(&plan)?;
+        let spared = |step: &Step| deployment::of(plan.cluster.as_ref()).spared(step.fault.family());
+        if let Some(reason) = plan.schedule.iter().find_map(spared) {
+            return Err(BadConfig::Inconsistent(reason));
+        }
+        plan.validate_hosts(&cluster(system, &plan.nodes))?;
+        Ok(Case { plan, system, workload, registry: registry.clone() })
+    }
+
+    /// What runs on its nodes.
+    #[doc(hidden)]
+    pub fn deployment(&self) -> Box<dyn Deployment + '_> {
+        deployment::of(self.plan.cluster.as_ref())
+    }
+
+    /// Returns the properties of the case's deployment.
+    #[doc(hidden)]
+    pub fn settings(&self) -> Settings {
+        self.deployment().settings()
+    }
+
+    /// Returns the nodes that receive client requests.
+    #[doc(hidden)]
+    pub fn asked_nodes(&self) -> Vec<String> {
+        deployment::asked(self.plan.cluster.as_ref(), &self.nodes)
+    }
+
+    /// Returns the command-line arguments that select `system`, which is the case's system or a variant of it.
+    #[doc(hidden)]
+    pub fn system_flags(&self, system: &str) -> String {
+        deployment::flags(self.plan.cluster.as_ref(), system)
+    }
+
+    /// Returns the config of the built-in server `name`, if that server is a variant of the case's server.
+    fn variant_config(&self, name: &str) -> Option<ProgramCluster> {
+        self.plan.cluster.as_ref()?.variant(name)
+    }
+
+    /// A client for its workload; each of its calls has the plan's deadline.
+    #[doc(hidden)]
+    pub fn client(&self, net: Net) -> Box<dyn Client> {
+        self.deployment().client(self.workload, &self.nodes, self.format, net, Duration::from_millis(self.deadline_ms))
+    }
+
+    /// The checkers that judge its history, for what was promised.
+    #[doc(hidden)]
+    pub fn checkers(&self, promise: Promise, errors: &ErrorKinds) -> Vec<Box<dyn Checker>> {
+        self.deployment().checkers(self.workload, promise, errors)
+    }
+
+    /// The case of another plan, with names from the same registry.
+    pub fn with(&self, plan: Plan) -> Result<Case, BadConfig> {
+        Case::of(plan, &self.registry)
+    }
+
+    /// Whether a variant of its system has this name, and can be run.
+    #[doc(hidden)]
+    pub fn has_variant(&self, name: &str) -> bool {
+        self.registry.system(name).is_ok() || self.variant_config(name).is_some()
+    }
+
+    /// The same operations and faults on that variant.
+    #[doc(hidden)]
+    pub fn on_variant(&self, name: &str) -> Result<Case, BadConfig> {
+        self.with(Plan { system: name.to_owned(), cluster: self.variant_config(name), ..self.plan.clone() })
+    }
+
+    /// Its fault families: those of the nemeses that it was drawn for, whether they drew a fault or not, and of its
+    /// faults and disks.
+    pub fn families(&self) -> Vec<&str> {
+        let named = self.registry.nemeses_named(&self.nemesis).unwrap_or_default();
+        let swarm = self.swarm.iter().filter_map(|member| self.registry.nemesis(&member.nemesis).ok());
+        let drawn = named.into_iter().chain(swarm).flat_map(|nemesis| nemesis.families.iter().copied());
+        drawn.chain(self.present_families()).collect::<BTreeSet<_>>().into_iter().collect()
+    }
+
+    /// The families of its faults and disks: fewer than it was drawn for, once it is shrunk.
+    #[doc(hidden)]
+    pub fn present_families(&self) -> Vec<&str> {
+        let dead = (!self.dead.is_empty()).then_some("crash");
+        let slow = if self.syncs_ms.is_empty() { &[][..] } else { UNEVEN_DISKS.families };
+        let scheduled = self.schedule.iter().map(|step| step.fault.family());
+        scheduled.chain(dead).chain(slow.iter().copied()).collect::<BTreeSet<_>>().into_iter().collect()
+    }
+
+    /// The claim that the run is held to: the one that covers its fault families, else the system's strongest.
+    pub fn promised(&self) -> &'static Claim {
+        self.system.claim_under(&self.families()).unwrap_or(&self.system.claims[0])
+    }
+
+    /// Whether the run's faults are beyond what the system says that it tolerates.
+    pub fn is_beyond(&self) -> bool {
+        self.system.claim_under(&self.families()).is_none()
+    }
+
+    /// The fault families of the run that the system's claims, taken one by one, do not cover all of.
+    pub fn beyond(&self) -> Vec<&str> {
+        let families = self.families();
+        let lacking = |claim: &Claim| -> Vec<&str> {
+            families.iter().copied().filter(|family| !claim.under.contains(family)).collect()
+        };
+        self.system.claims.iter().map(lacking).min_by_key(Vec::len).unwrap_or(families.clone())
+    }
+
+    /// How long a sync takes on the disk of this host.
+    pub(crate) fn sync_takes(&self, host: &str) -> Duration {
+        self.syncs_ms.get(host).map_or(SYNC_TAKES, |ms| Duration::from_millis(*ms))
+    }
+
+    /// Which disks are slower than the others, in words; `None` if none is.
+    #[doc(hidden)]
+    pub fn slow_disks(&self) -> Option<String> {
+        let disks: Vec<String> = self.syncs_ms.iter().map(|(node, ms)| format!("{ms} ms on {node}")).collect();
+        let usual_ms = SYNC_TAKES.as_millis();
+        let others =
+            if disks.len() < self.nodes.len() { format!(", {usual_ms} ms on the other nodes") } else { String::new() };
+        (!disks.is_empty()).then(|| format!("fsync takes {}{others}", disks.join(", ")))
+    }
+
+    /// Whether every run of it is another one: its programs run in real time.
+    pub fn cannot_repeat(&self) -> bool {
+        self.settings().no_replay_reason.is_some()
+    }
+
+    /// The hosts that faults can aim at.
+    pub fn cluster(&self) -> Cluster {
+        cluster(self.system, &self.nodes)
+    }
+}
+
+fn cluster(system: &System, nodes: &[String]) -> Cluster {
+    Cluster { nodes: nodes.to_vec(), redis: system.redis.map(|_| REDIS.to_owned()), leads: system.leads }
+}

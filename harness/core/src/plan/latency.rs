@@ -1,0 +1,107 @@
+//! How long messages take where no fault makes them late.
+
+use std::fmt;
+use std::str::FromStr;
+use std::time::Duration;
+
+use netsplit_nemesis::Cluster;
+use netsplit_runtime::node::dice::dice;
+use rand::Rng;
+use serde::{Deserialize, Serialize};
+
+use super::Latency;
+use crate::deployment::TICK_MS;
+
+/// Beyond it, no answer comes within the deadline of an operation that asks several nodes.
+const MOST_MS: u64 = 250;
+
+/// The least and the most that a link takes one way; what each takes is drawn between them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct LinkLatency {
+    /// In milliseconds: a multiple of the tick.
+    pub least_ms: u64,
+    /// Likewise.
+    pub most_ms: u64,
+}
+
+impl Default for LinkLatency {
+    fn default() -> LinkLatency {
+        LinkLatency { least_ms: TICK_MS, most_ms: 3 * TICK_MS }
+    }
+}
+
+impl LinkLatency {
+    /// Whether nobody chose another one.
+    #[doc(hidden)]
+    pub fn is_usual(&self) -> bool {
+        *self == LinkLatency::default()
+    }
+
+    /// The latency of every link between these hosts and the clients.
+    #[doc(hidden)]
+    pub fn draw(self, seed: u64, cluster: &Cluster) -> Vec<Latency> {
+        let mut rng = dice(seed, "latencies");
+        let (least, most) = (self.least_ms / TICK_MS, self.most_ms / TICK_MS);
+        let mut drawn = || TICK_MS * rng.random_range(least..=most);
+        let hosts = cluster.everyone();
+        let pairs = hosts.iter().enumerate().flat_map(|(at, a)| hosts[at + 1..].iter().map(move |b| (a, b)));
+        pairs.map(|(a, b)| Latency { a: a.clone(), b: b.clone(), ms: drawn() }).collect()
+    }
+}
+
+/// `20ms`, or `5ms..15ms`.
+impl fmt::Display for LinkLatency {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let LinkLatency { least_ms, most_ms } = self;
+        if least_ms == most_ms { write!(f, "{least_ms}ms") } else { write!(f, "{least_ms}ms..{most_ms}ms") }
+    }
+}
+
+impl FromStr for LinkLatency {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<LinkLatency, String> {
+        let time = |text: &str| {
+            let time = humantime::parse_duration(text.trim()).map_err(|error| format!("`{text}`: {error}"))?;
+            let ms = u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
+            let is_possible = time == Duration::from_millis(ms) && ms.is_multiple_of(TICK_MS);
+            if is_possible && (TICK_MS..=MOST_MS).contains(&ms) {
+                return Ok(ms);
+            }
+            Err(format!("`{text}`: the latency must be from {TICK_MS}ms to {MOST_MS}ms, in steps of {TICK_MS}ms"))
+        };
+        let (least, most) = text.split_once("..").unwrap_or((text, text));
+        let latency = LinkLatency { least_ms: time(least)?, most_ms: time(most)? };
+        if latency.least_ms > latency.most_ms {
+            return Err(format!("the range `{text}` is reversed; write `{most}..{least}`"));
+        }
+        Ok(latency)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn is_written_as_it_is_read_and_refused_where_no_link_is_so() {
+        for text in ["20ms", "5ms..15ms", "100ms..250ms"] {
+            assert_eq!(text.parse::<LinkLatency>().unwrap().to_string(), text);
+        }
+        assert!("5ms..15ms".parse::<LinkLatency>().unwrap().is_usual());
+        for (text, why) in [("0ms", "steps of 5ms"), ("7ms", "steps of 5ms"), ("1s", "250ms"), ("x", "number")] {
+            assert!(text.parse::<LinkLatency>().is_err_and(|error| error.contains(why)), "{text}");
+        }
+        assert!("20ms..5ms".parse::<LinkLatency>().is_err_and(|error| error.contains("write `5ms..20ms`")));
+    }
+
+    #[test]
+    fn every_link_takes_what_was_chosen() {
+        let cluster = Cluster { nodes: vec!["n1".into(), "n2".into()], redis: None, leads: false };
+        let latency: LinkLatency = "50ms..60ms".parse().unwrap();
+        let drawn = latency.draw(3, &cluster);
+        assert_eq!(drawn.len(), 3, "two nodes and the clients");
+        assert!(drawn.iter().all(|link| (50..=60).contains(&link.ms) && link.ms % TICK_MS == 0), "{drawn:?}");
+    }
+}

@@ -1,0 +1,27 @@
+//! Records the kinds of client errors during a run. [`CallError`] and histories only have room for an error's text.
+
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+
+pub use netsplit_runtime::annotations::{ErrorDetails, ErrorKind};
+use netsplit_runtime::net::call::CallError;
+
+/// The classified errors of a run, keyed by the `error` field of history events.
+pub type ErrorKinds = BTreeMap<String, ErrorDetails>;
+
+thread_local! {
+    /// Each run has its own thread.
+    static KINDS: RefCell<ErrorKinds> = const { RefCell::new(BTreeMap::new()) };
+}
+
+/// Records the kind of `error` and returns the error.
+pub fn classify(kind: ErrorKind, error: CallError) -> CallError {
+    let (CallError::NotSent(reason) | CallError::Refused(reason) | CallError::Lost(reason)) = &error;
+    KINDS.with_borrow_mut(|kinds| kinds.insert(error.to_string(), ErrorDetails { kind, reason: reason.clone() }));
+    error
+}
+
+/// Removes and returns the errors that this run has classified.
+pub fn take() -> ErrorKinds {
+    KINDS.take()
+}

@@ -1,0 +1,335 @@
+//! What there is to run. A new system, workload or nemesis of netsplit's own is one file, and one line here or in
+//! `systems` and `nemeses`; a user's own are in the user's crate, which makes a [`Registry`] of them.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use netsplit_nemesis::Nemesis;
+use netsplit_runtime::catalog::Catalog;
+use netsplit_runtime::system::System;
+use netsplit_workloads::Workload;
+
+use crate::builtin::{DRAWN, Drawn};
+pub use crate::builtin::{NEMESES, WORKLOADS};
+use crate::cluster::ProgramCluster;
+use crate::cluster::plugin;
+use crate::cluster::ready_made::ReadyMade;
+use crate::deployment::{self, Deployment};
+pub use crate::unknown::Unknown;
+use crate::unknown::{find, quoted, resolve_fault_alias};
+
+/// A workload that a system does not offer enough for.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("workload `{workload}` needs {missing}, which system `{system}` does not provide; try {instead}")]
+pub struct NotServed {
+    workload: String,
+    missing: String,
+    system: String,
+    /// The workloads that the system can serve, and the systems that can serve the workload.
+    instead: String,
+}
+
+/// What there is to run, by name: netsplit's own, a user's, or both. Clones share the tables.
+///
+/// ```
+/// # mod netsplit { pub use netsplit_core::registry; pub use netsplit_systems as systems; }
+/// use netsplit::registry::Registry;
+/// use netsplit::systems::shortener::redis::REDIS;
+/// use netsplit::systems::system::System;
+///
+/// const MINE: System = System { name: "mine", about: "a shortener of my own", ..REDIS };
+///
+/// let registry = Registry::of(&[MINE]);
+/// assert_eq!(registry.system("mine").unwrap().about, "a shortener of my own");
+/// assert!(registry.system("redis").is_err());
+/// ```
+#[derive(Clone)]
+pub struct Registry(Arc<Tables>);
+
+#[derive(Clone, Default)]
+struct Tables {
+    systems: Vec<&'static System>,
+    weakened: Vec<&'static System>,
+    unlisted: Vec<&'static System>,
+    workloads: Vec<&'static Workload>,
+    nemeses: Vec<&'static Nemesis>,
+    cluster: Option<ProgramCluster>,
+    ready_made: &'static [ReadyMade],
+}
+
+impl Registry {
+    /// All that netsplit brings.
+    pub fn builtin() -> Registry {
+        let catalog = Catalog::linked();
+        let registry = Registry::of(catalog.systems);
+        registry.with(|tables| {
+            tables.weakened.extend(catalog.weakened);
+            tables.unlisted.extend(catalog.unlisted);
+            tables.ready_made = plugin::built_in_servers();
+        })
+    }
+
+    /// These systems, the first of which is run if none is named, and netsplit's workloads and nemeses.
+    pub fn of(systems: &'static [System]) -> Registry {
+        let tables = Tables {
+            systems: systems.iter().collect(),
+            workloads: WORKLOADS.iter().collect(),
+            nemeses: NEMESES.iter().collect(),
+            ..Tables::default()
+        };
+        Registry(Arc::new(tables)).with(|_| ())
+    }
+
+    /// With these workloads before the others. Panics if two have one name.
+    #[must_use]
+    pub fn with_workloads(self, workloads: &'static [Workload]) -> Registry {
+        self.with(|tables| drop(tables.workloads.splice(0..0, workloads)))
+    }
+
+    /// With these nemeses after the others. Panics if two have one name.
+    #[must_use]
+    pub fn with_nemeses(self, nemeses: &'static [Nemesis]) -> Registry {
+        self.with(|tables| tables.nemeses.extend(nemeses))
+    }
+
+    /// With no workload but this one.
+    #[must_use]
+    pub fn with_only(self, workload: &'static Workload) -> Registry {
+        self.with(|tables| tables.workloads = vec![workload])
+    }
+
+    /// With this system after the others, unless it is there.
+    #[must_use]
+    pub fn with_system(self, system: &'static System) -> Registry {
+        if self.system(system.name).is_ok() { self } else { self.with(|tables| tables.systems.push(system)) }
+    }
+
+    /// With a cluster of programs in the place of all systems, and what its clients can do in the place of all workloads.
+    #[must_use]
+    pub fn with_cluster(&self, cluster: &ProgramCluster) -> Registry {
+        let overrides = deployment::of(Some(cluster)).settings().nemesis_overrides;
+        let overridden = |usual: &&'static Nemesis| overrides.iter().find(|it| it.name == usual.name).unwrap_or(usual);
+        let nemeses = self.0.nemeses.iter().map(overridden).collect();
+        Registry(Arc::new(Tables {
+            systems: vec![cluster.system()],
+            workloads: cluster.workloads(),
+            nemeses,
+            cluster: Some(cluster.clone()),
+            ..Tables::default()
+        }))
+    }
+
+    /// The registry of runs that have this description of their programs: itself, if they have none.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn of_runs(&self, cluster: Option<&ProgramCluster>) -> Registry {
+        cluster.map_or_else(|| self.clone(), |cluster| self.with_cluster(cluster))
+    }
+
+    fn with(mut self, change: impl FnOnce(&mut Tables)) -> Registry {
+        let tables = Arc::make_mut(&mut self.0);
+        change(tables);
+        let systems = tables.systems.iter().chain(&tables.weakened).chain(&tables.unlisted).map(|system| system.name);
+        assert_distinct("system", systems);
+        assert_distinct("workload", tables.workloads.iter().map(|workload| workload.name));
+        assert_distinct("nemesis", tables.nemeses.iter().map(|nemesis| nemesis.name));
+        self
+    }
+
+    /// The cluster of programs that is its only system, if one is.
+    pub fn cluster(&self) -> Option<&ProgramCluster> {
+        self.0.cluster.as_ref()
+    }
+
+    /// What runs on the nodes of its systems.
+    #[doc(hidden)]
+    pub fn deployment(&self) -> Box<dyn Deployment + '_> {
+        deployment::of(self.0.cluster.as_ref())
+    }
+
+    /// The clusters of well-known programs that a name is enough for.
+    pub fn ready_made(&self) -> &'static [ReadyMade] {
+        self.0.ready_made
+    }
+
+    /// The systems that a list shows.
+    pub fn systems(&self) -> &[&'static System] {
+        &self.0.systems
+    }
+
+    /// Systems with a planted bug that `netsplit planted-bugs` looks for, and that a list shows apart.
+    pub fn weakened(&self) -> &[&'static System] {
+        &self.0.weakened
+    }
+
+    #[doc(hidden)]
+    pub fn zoo(&self) -> &[&'static System] {
+        self.weakened()
+    }
+
+    /// All workloads.
+    pub fn workloads(&self) -> &[&'static Workload] {
+        &self.0.workloads
+    }
+
+    /// All nemeses.
+    pub fn nemeses(&self) -> &[&'static Nemesis] {
+        &self.0.nemeses
+    }
+
+    /// The nemeses that a swarm draws from; a user's own are among them.
+    pub(crate) fn nemeses_of_swarms(&self) -> Vec<&'static Nemesis> {
+        self.nemeses_but(|drawn| !drawn.by_swarms)
+    }
+
+    /// The nemeses that are a row of the comparison for each system; a user's own are among them.
+    #[doc(hidden)]
+    pub fn nemeses_of_comparison(&self) -> Vec<&'static Nemesis> {
+        self.nemeses_but(|drawn| !drawn.in_comparison)
+    }
+
+    fn nemeses_but(&self, is_left_out: fn(&Drawn) -> bool) -> Vec<&'static Nemesis> {
+        let left_out =
+            |nemesis: &&&Nemesis| DRAWN.iter().any(|drawn| drawn.nemesis.name == nemesis.name && is_left_out(drawn));
+        self.0.nemeses.iter().filter(|nemesis| !left_out(nemesis)).copied().collect()
+    }
+
+    /// The system of this name.
+    pub fn system(&self, name: &str) -> Result<&'static System, Unknown> {
+        let mut all = self.0.systems.iter().chain(&self.0.weakened).chain(&self.0.unlisted);
+        let known = self.0.systems.iter().map(|system| system.name).chain(self.0.ready_made.iter().map(|one| one.name));
+        all.find(|system| system.name == name).copied().ok_or_else(|| Unknown::new("system", name, known))
+    }
+
+    /// The workload of this name.
+    pub fn workload(&self, name: &str) -> Result<&'static Workload, Unknown> {
+        find("workload", name, &self.0.workloads, |workload| workload.name)
+    }
+
+    /// Returns the nemesis with this name or alias, such as `kill` for `crash`.
+    pub fn nemesis(&self, name: &str) -> Result<&'static Nemesis, Unknown> {
+        let lookup = |name| find("nemesis", name, &self.0.nemeses, |nemesis| nemesis.name);
+        // A user's own nemesis takes precedence over an alias.
+        lookup(name).or_else(|error| lookup(resolve_fault_alias(name)).map_err(|_| error))
+    }
+
+    /// Returns the nemeses in a list of names that are joined by `+` or `,`.
+    pub fn nemeses_named(&self, names: &str) -> Result<Vec<&'static Nemesis>, Unknown> {
+        names.split([',', '+']).map(|name| self.nemesis(name.trim())).collect()
+    }
+
+    /// Rewrites a list of nemeses in the form that plans store: `partition+kill` becomes `partition,crash`.
+    #[doc(hidden)]
+    pub fn normalize_nemeses(&self, names: &str) -> Result<String, Unknown> {
+        Ok(self.nemeses_named(names)?.iter().map(|nemesis| nemesis.name).collect::<Vec<_>>().join(","))
+    }
+
+    /// The first workload that `system` serves.
+    pub fn workload_for(&self, system: &System) -> Option<&'static Workload> {
+        self.0.workloads.iter().copied().find(|workload| lacking(workload, system).is_empty())
+    }
+
+    /// Whether `system` offers all that `workload` needs.
+    pub fn served(&self, workload: &Workload, system: &System) -> Result<(), NotServed> {
+        let missing = lacking(workload, system);
+        if missing.is_empty() {
+            return Ok(());
+        }
+        let workloads = self.0.workloads.iter().filter(|other| lacking(other, system).is_empty());
+        let systems = self.0.systems.iter().filter(|other| lacking(workload, other).is_empty());
+        let instead: Vec<String> = [
+            ("workload", workloads.map(|workload| workload.name).collect()),
+            ("system", systems.map(|system| system.name).collect()),
+        ]
+        .into_iter()
+        .filter(|(_, names): &(_, Vec<_>)| !names.is_empty())
+        .map(|(kind, names)| format!("{kind} {}", quoted(names.into_iter().take(PROPOSED))))
+        .collect();
+        Err(NotServed {
+            workload: workload.name.into(),
+            missing: missing.join(", "),
+            system: system.name.into(),
+            instead: instead.join(", or "),
+        })
+    }
+}
+
+/// By the names: what is registered under them is code.
+impl std::fmt::Debug for Registry {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_list().entries(self.0.systems.iter().map(|system| system.name)).finish()
+    }
+}
+
+fn lacking(workload: &Workload, system: &System) -> Vec<&'static str> {
+    workload.needs.iter().filter(|need| !system.offers.contains(need)).map(|need| need.word()).collect()
+}
+
+/// As many workloads and systems are proposed where those that were named don't fit.
+const PROPOSED: usize = 5;
+
+fn assert_distinct(kind: &str, names: impl Iterator<Item = &'static str>) {
+    let mut seen = BTreeSet::new();
+    for name in names {
+        assert!(seen.insert(name), "duplicate name in the registry: {kind} `{name}`");
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use netsplit_runtime::system::Offer;
+
+    use super::*;
+
+    #[test]
+    fn an_unknown_name_is_answered_with_the_nearest_and_where_all_are() {
+        let system = |name| Registry::builtin().system(name).err().expect("no such system").to_string();
+        let error = system("rediss");
+        assert!(error.contains("did you mean `redis`") && error.contains("run `netsplit list systems`"), "{error}");
+        assert!(!system("zzz").contains("mean"));
+    }
+
+    #[test]
+    fn an_alias_or_a_plus_sign_gives_the_same_plan() {
+        use crate::plan::Config;
+        use crate::plan::case::Case;
+
+        let plan = |nemesis: &str| {
+            let config = Config { nemesis: nemesis.into(), rate: 1, ..Config::default() };
+            Case::draw(3, &config, &Registry::builtin()).expect("the names are known").plan
+        };
+        assert_eq!(plan("partition+kill"), plan("partition,crash"));
+        for (alias, name) in crate::unknown::FAULT_ALIASES {
+            assert_eq!(plan(alias), plan(name), "{alias}");
+        }
+    }
+
+    #[test]
+    fn a_custom_nemesis_takes_precedence_over_an_alias() {
+        const KILL: &[Nemesis] = &[Nemesis { name: "kill", ..netsplit_nemesis::NONE }];
+        let registry = Registry::builtin().with_nemeses(KILL);
+        assert_eq!(registry.normalize_nemeses("kill+clock-skew"), Ok("kill,skew".to_owned()));
+    }
+
+    #[test]
+    fn a_users_registry_holds_the_users_systems_and_no_others() {
+        const MINE: System =
+            System { name: "mine", offers: &[Offer::Other("a lottery")], ..netsplit_systems::shortener::redis::REDIS };
+        const DRAW: Workload =
+            Workload { name: "draw", needs: &[Offer::Other("a lottery")], ..netsplit_workloads::register::REGISTER };
+        let registry = Registry::of(&[MINE]).with_workloads(&[DRAW]);
+        assert!(registry.system("mine").is_ok() && registry.system("redis").is_err());
+        assert_eq!(registry.workload_for(&MINE).map(|workload| workload.name), Some("draw"));
+        let register = registry.workload("register").expect("the built-in workloads are registered");
+        let error = registry.served(register, &MINE).expect_err("the system has no link API").to_string();
+        assert!(error.ends_with("system `mine` does not provide; try workload `draw`"), "{error}");
+    }
+
+    #[test]
+    fn of_two_with_one_name_neither_can_be_meant() {
+        const TWICE: &[Workload] = &[netsplit_workloads::register::REGISTER];
+        let message = std::panic::catch_unwind(|| Registry::builtin().with_workloads(TWICE)).err();
+        let message = message.and_then(|panic| panic.downcast::<String>().ok()).expect("the panic has a message");
+        assert_eq!(*message, "duplicate name in the registry: workload `register`");
+    }
+}

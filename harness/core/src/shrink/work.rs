@@ -1,0 +1,29 @@
+//! A deterministic measure of the cost of a run. It limits the shrinking of simulated systems, so that the result is the same on every
+//! machine.
+
+use crate::pipeline::Trial;
+
+/// The limit for each failure that `netsplit run` or a test shrinks automatically.
+pub const DEFAULT_LIMIT: u64 = 12_000_000;
+
+/// The limit for `netsplit shrink`.
+pub const THOROUGH_LIMIT: u64 = 30 * DEFAULT_LIMIT;
+
+/// The cost of setting up and checking a run. It also bounds the number of attempts.
+const PER_RUN: u64 = 2000;
+
+/// The cost of sending or delivering a message.
+const PER_MESSAGE_EVENT: u64 = 4;
+
+/// The cost of recording and checking an event of the history.
+const PER_HISTORY_EVENT: u64 = 10;
+
+/// Returns the cost of a run. The unit is the cost of advancing one idle host by one tick, which is a few microseconds in a release build.
+pub(super) fn of(trial: &Trial) -> u64 {
+    let Trial { case, recording, .. } = trial;
+    let ticks = u64::try_from(recording.simulated.as_millis()).unwrap_or(u64::MAX) / case.tick_ms.max(1);
+    PER_RUN
+        + ticks * recording.record.hosts.len() as u64
+        + PER_MESSAGE_EVENT * recording.record.messages.len() as u64
+        + PER_HISTORY_EVENT * recording.history.events.len() as u64
+}

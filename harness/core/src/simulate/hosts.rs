@@ -1,0 +1,214 @@
+//! The hosts of a run: the nodes and Redis, and the machines under them, which outlive every process.
+
+use std::cell::Cell;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use netsplit_nemesis::inject::{Machine, Machines, Threads};
+use netsplit_runtime::net::Net;
+use netsplit_runtime::net::conditions::LinkConditions;
+use netsplit_runtime::net::message_log::Recorder;
+use netsplit_runtime::node::clock::{Clock, START};
+use netsplit_runtime::node::dice::dice;
+use netsplit_runtime::node::disk::{SimulatedDisk, Trouble};
+use netsplit_runtime::node::monitor::InvariantMonitor;
+use netsplit_runtime::node::pause::PauseGate;
+use netsplit_runtime::node::{Node, REDIS};
+use netsplit_runtime::redis::host;
+use turmoil::Sim;
+
+use super::NoRun;
+use super::leader::SeenLeaders;
+use super::processes::Programs;
+use super::supervisor::Supervisor;
+use crate::plan::case::Case;
+use crate::recording::log;
+use crate::simulate::redis_kind::Redis;
+
+/// The secret that the nodes of a run share.
+const COOKIE: &str = "netsplit";
+
+/// All hosts but the clients'.
+pub(crate) struct Hosts {
+    machines: BTreeMap<String, Machine>,
+    redis: Redis,
+    recorder: Recorder,
+    link_conditions: LinkConditions,
+    monitor: InvariantMonitor,
+    supervisor: Supervisor,
+    /// What runs on the hosts that have real programs.
+    programs: Option<Programs>,
+    /// Who of these leads.
+    pub(super) seen_leaders: SeenLeaders,
+}
+
+impl Hosts {
+    pub(crate) fn new(
+        case: &Case,
+        recorder: Recorder,
+        redis: Redis,
+        supervisor: Supervisor,
+        monitor: InvariantMonitor,
+    ) -> Result<Hosts, NoRun> {
+        let machine = |host: &String| Machine {
+            disk: SimulatedDisk::with_syncs_of(case.sync_takes(host)),
+            // the clocks of programs are set between two steps
+            clock: Clock::reading(|| START + log::now()),
+            pause_gate: PauseGate::of(host),
+            threads: Threads::default(),
+        };
+        let mut machines: BTreeMap<String, Machine> =
+            case.cluster().hosts().into_iter().map(|host| (host.clone(), machine(&host))).collect();
+        if let Some(machine) = machines.get_mut(REDIS) {
+            machine.disk = redis.disk.clone();
+        }
+        let programs = Programs::of(case, &machines)?;
+        let link_conditions = LinkConditions::perfect(case.seed);
+        Ok(Hosts {
+            machines,
+            redis,
+            recorder,
+            link_conditions,
+            monitor,
+            supervisor,
+            programs,
+            seen_leaders: SeenLeaders::default(),
+        })
+    }
+
+    /// The network as `host` sees it.
+    pub(crate) fn net(&self, host: &str) -> Net {
+        Net::simulated(host.into(), self.recorder.clone(), self.link_conditions.clone())
+    }
+
+    /// Registers every host with the simulation, which starts it now and after every crash.
+    pub(crate) fn start(&self, sim: &mut Sim<'_>, case: &Case) {
+        let system = case.system;
+        if let Some((programs, number)) = self.program(REDIS) {
+            self.start_program(sim, programs, number, REDIS);
+        } else if let Some(fsync) = system.redis {
+            let (net, redis, gate) = (self.net(REDIS), self.redis.clone(), self.machines[REDIS].pause_gate.clone());
+            let (supervisor, monitor) = (self.supervisor.clone(), self.monitor.clone());
+            sim.host(REDIS, move || {
+                let (net, redis, monitor) = (net.clone(), redis.clone(), monitor.clone());
+                let process = Box::pin(async move { host::serve(net, redis.start(&monitor)?, fsync).await });
+                supervisor.clone().watch(REDIS.to_owned(), gate.clone(), process)
+            });
+        }
+        if let Some(protocol) = case.deployment().message_protocol() {
+            protocol.start_services(sim, case.seed, &|name| self.net(name));
+        }
+        for name in &case.nodes {
+            match self.program(name) {
+                Some((programs, number)) => self.start_program(sim, programs, number, name),
+                None => self.start_node(sim, case, name),
+            }
+        }
+    }
+
+    fn start_program(&self, sim: &mut Sim<'_>, programs: &Programs, number: usize, name: &str) {
+        let (programs, net, gate) = (programs.clone(), self.net(name), self.machines[name].pause_gate.clone());
+        let (supervisor, name) = (self.supervisor.clone(), name.to_owned());
+        sim.host(name.clone(), move || {
+            let process = Box::pin(programs.clone().live(number, net.clone()));
+            supervisor.clone().watch(name.clone(), gate.clone(), process)
+        });
+    }
+
+    /// The programs on the hosts, if there are any.
+    pub(crate) fn programs(&self) -> Option<Programs> {
+        self.programs.clone()
+    }
+
+    /// What runs on `host`, if it is a real program, with its number.
+    fn program(&self, host: &str) -> Option<(&Programs, usize)> {
+        let programs = self.programs.as_ref()?;
+        Some((programs, programs.find(host)?))
+    }
+
+    /// Each life of a node has its own dice.
+    fn start_node(&self, sim: &mut Sim<'_>, case: &Case, name: &str) {
+        let id: Arc<str> = name.into();
+        let peers: Vec<Arc<str>> =
+            case.nodes.iter().filter(|peer| *peer != name).map(|peer| peer.as_str().into()).collect();
+        let (net, monitor, machine) = (self.net(name), self.monitor.clone(), self.machines[name].clone());
+        let (seed, system, lives) = (case.seed, case.system, Cell::new(0_u64));
+        let supervisor = self.supervisor.clone();
+        sim.host(name, move || {
+            let life = lives.replace(lives.get() + 1);
+            let node = Node {
+                id: id.clone(),
+                peers: peers.clone(),
+                cookie: COOKIE.into(),
+                rng: dice(seed, &format!("node {id} life {life}")),
+                disk: machine.disk.disk(),
+                clock: machine.clock.clone(),
+                net: net.clone(),
+                board: monitor.clone(),
+            };
+            monitor.ended(&id);
+            supervisor.clone().watch(id.to_string(), machine.pause_gate.clone(), (system.start)(node))
+        });
+    }
+}
+
+impl Machines for Hosts {
+    fn crashed(&mut self, host: &str) {
+        if let Some((programs, number)) = self.program(host) {
+            programs.kill(number);
+        } else {
+            self.monitor.ended(&host.into());
+        }
+    }
+
+    fn lost_power(&mut self, host: &str, torn_permille: u16) -> u64 {
+        if let Some((programs, number)) = self.program(host) {
+            return programs.lose_power(number, torn_permille);
+        }
+        let Some(Machine { disk: platter, .. }) = self.machines.get(host) else { return 0 };
+        let before = platter.present_trouble();
+        platter.trouble(Trouble { torn_permille, ..before });
+        let lost_bytes = platter.lose_unsynced() as u64;
+        platter.trouble(before);
+        lost_bytes
+    }
+
+    fn forgot(&mut self, host: &str) -> u64 {
+        if let Some((programs, number)) = self.program(host) {
+            return programs.forget(number);
+        }
+        self.machines.get(host).map_or(0, |machine| machine.disk.forget() as u64)
+    }
+
+    fn machine(&self, host: &str) -> Option<&Machine> {
+        self.machines.get(host)
+    }
+
+    fn flip_bit(&mut self, host: &str, at_permille: u16, bit: u8) -> bool {
+        if let Some((programs, number)) = self.program(host) {
+            return programs.flip_bit(number, at_permille, bit);
+        }
+        self.machines.get(host).is_some_and(|machine| machine.disk.flip_bit(at_permille, bit))
+    }
+
+    fn reconnected(&mut self, a: &str, b: &str) {
+        if let Some(programs) = &self.programs {
+            programs.lose_connections(a, b);
+        }
+    }
+
+    fn widened(&mut self, from: &str, to: &str, delay: Duration) {
+        if let Some(programs) = &self.programs {
+            programs.widen(from, to, delay);
+        }
+    }
+
+    fn link_conditions(&self) -> &LinkConditions {
+        &self.link_conditions
+    }
+
+    fn leader(&self) -> Option<String> {
+        self.monitor.leader().map(|leader| leader.to_string()).or_else(|| self.seen_leaders.likeliest())
+    }
+}

@@ -1,0 +1,128 @@
+//! The links between the nodes' programs: those of the simulation, with its faults and its record.
+
+use std::collections::BTreeMap;
+use std::net::{Ipv4Addr, SocketAddrV4};
+use std::sync::Arc;
+use std::time::Duration;
+
+use netsplit_processes::{Links, Packet, PacketKind, Way};
+use netsplit_runtime::net::Net;
+use netsplit_runtime::net::packets::{self, Passage};
+
+use super::engine::{Programs, State};
+use crate::plan::{CLIENTS, Plan};
+
+/// How long a packet takes within a node.
+const LOOPBACK: Duration = Duration::from_micros(20);
+
+/// The links of a run.
+pub(super) struct SimulatedLinks {
+    /// That of any host; there is none before the first program starts.
+    net: Option<Net>,
+    hosts: BTreeMap<Ipv4Addr, Arc<str>>,
+    /// By both hosts.
+    latencies: BTreeMap<(String, String), Duration>,
+    /// That of links which the plan does not name.
+    latency: Duration,
+    /// When the present step of the simulation ends: what happens in it is noted then, since its hosts have noted theirs.
+    pub(super) step_ends: Duration,
+}
+
+impl SimulatedLinks {
+    /// Those of a plan, between hosts without addresses yet.
+    pub(super) fn of(plan: &Plan) -> SimulatedLinks {
+        let both = |a: &String, b: &String| [(a.clone(), b.clone()), (b.clone(), a.clone())];
+        let latencies = plan
+            .latencies
+            .iter()
+            .flat_map(|link| both(&link.a, &link.b).into_iter().map(|hosts| (hosts, Duration::from_millis(link.ms))));
+        SimulatedLinks {
+            net: None,
+            hosts: BTreeMap::new(),
+            latencies: latencies.collect(),
+            latency: Duration::from_millis(plan.tick_ms),
+            step_ends: Duration::ZERO,
+        }
+    }
+
+    /// Names the host that has an address.
+    pub(super) fn add_host(&mut self, address: Ipv4Addr, name: &str) {
+        self.hosts.insert(address, name.into());
+    }
+
+    /// From now on packets go where this host's do.
+    pub(super) fn join(&mut self, net: &Net) {
+        self.net.get_or_insert_with(|| net.clone());
+    }
+
+    fn latency(&self, from: &str, to: &str) -> Duration {
+        self.latencies.get(&(from.to_owned(), to.to_owned())).copied().unwrap_or(self.latency)
+    }
+
+    /// The packet as the simulation knows it, if both of its hosts are there and it crosses a link.
+    fn known<'a>(&'a self, packet: &'a Packet<'_>) -> Option<(&'a Net, packets::Packet<'a>)> {
+        let Packet { from, to, kind, bytes, is_repeated } = *packet;
+        let port = |dialled: bool, from: SocketAddrV4, to: SocketAddrV4| if dialled { from.port() } else { to.port() };
+        let connection = match kind {
+            PacketKind::Open => None,
+            PacketKind::Segment { dialled } => Some((port(dialled, from, to), dialled)),
+            PacketKind::Datagram => Some((from.port(), true)),
+        };
+        let is_datagram = kind == PacketKind::Datagram;
+        let (net, from, to) = (self.net.as_ref()?, self.hosts.get(from.ip())?, self.hosts.get(to.ip())?);
+        (from != to).then_some((net, packets::Packet { from, to, connection, bytes, is_datagram, is_repeated }))
+    }
+}
+
+impl Programs {
+    /// What queues on a narrow link leaves now, and takes `delay` longer than usual.
+    pub(crate) fn widen(&self, from: &str, to: &str, delay: Duration) {
+        let State { engine, nodes, carrier, links, .. } = &mut *self.0.borrow_mut();
+        let by = engine.now() + links.latency(from, to) + delay;
+        for sender in nodes.iter().filter(|node| node.name == from) {
+            for receiver in nodes.iter().filter(|node| node.name == to) {
+                carrier.hasten(sender.address, receiver.address, by);
+            }
+        }
+    }
+}
+
+impl Links for SimulatedLinks {
+    fn send(&mut self, _now: Duration, packet: &Packet<'_>) -> Vec<Duration> {
+        let Some((net, known)) = self.known(packet) else { return vec![LOOPBACK] };
+        if **known.from != *CLIENTS && **known.to != *CLIENTS && !known.is_repeated {
+            net.expose_to_faults(&known);
+        }
+        net.send_packet(self.step_ends, &known, self.latency(known.from, known.to))
+    }
+
+    fn queued(&mut self, _now: Duration, packet: &Packet<'_>) {
+        if let Some((net, known)) = self.known(packet) {
+            net.send_packet(self.step_ends, &known, self.latency);
+        }
+    }
+
+    fn way(&self, _now: Duration, from: Ipv4Addr, to: Ipv4Addr) -> Way {
+        let (Some(net), Some(from), Some(to)) = (&self.net, self.hosts.get(&from), self.hosts.get(&to)) else {
+            return Way::Open;
+        };
+        match net.passage(from, to) {
+            Passage::Free => Way::Open,
+            Passage::Held => Way::Held,
+            Passage::Cut => Way::Cut,
+        }
+    }
+
+    fn is_narrow(&self, from: Ipv4Addr, to: Ipv4Addr) -> bool {
+        let (Some(net), Some(from), Some(to)) = (&self.net, self.hosts.get(&from), self.hosts.get(&to)) else {
+            return false;
+        };
+        net.is_narrow(from, to)
+    }
+
+    fn arrived(&mut self, _now: Duration, packet: &Packet<'_>) {
+        if let Some((net, known)) = self.known(packet) {
+            net.packet_arrived(self.step_ends, &known);
+        }
+    }
+}

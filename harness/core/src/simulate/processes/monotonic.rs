@@ -1,0 +1,51 @@
+//! Asks nodes for the numbers of `[monotonic]`, from the main phase to the end of the run.
+
+use std::time::Duration;
+
+use netsplit_runtime::net::Net;
+use tokio::task::spawn_local;
+use tokio::time::sleep;
+
+use super::engine::Programs;
+use crate::cluster::plugin::{self, NumberReader};
+use crate::plan::case::Case;
+use crate::recording::{Reading, log};
+
+/// From an answer to the next question. A number that is lower for a shorter time may not be seen.
+const PAUSE: Duration = Duration::from_millis(100);
+
+impl Programs {
+    /// Begins to ask each node that clients ask for each number.
+    pub(crate) fn watch_numbers(&self, case: &Case, net: &Net) {
+        let Some(cluster) = &case.plan.cluster else { return };
+        let (start, deadline) = (Duration::from_millis(case.start_ms), Duration::from_millis(case.deadline_ms));
+        for node in case.asked_nodes() {
+            for (name, request) in &cluster.monotonic {
+                let reader =
+                    plugin::programs().number_reader(cluster, net, node.as_str().into(), request.clone(), deadline);
+                spawn_local(self.clone().watch(name.clone(), node.clone(), start, reader));
+            }
+        }
+    }
+
+    /// All that they have answered.
+    pub(crate) fn take_readings(&self) -> Vec<Reading> {
+        std::mem::take(&mut self.0.borrow_mut().readings)
+    }
+
+    async fn watch(self, name: String, node: String, start: Duration, mut reader: Box<dyn NumberReader>) {
+        let number = self.find(&node).expect("the node exists");
+        let starts = || self.0.borrow().nodes[number].starts;
+        sleep(start).await;
+        loop {
+            let incarnation = starts();
+            let answer = reader.read().await;
+            // Across a restart nobody knows which of two processes has answered.
+            let answer =
+                if starts() == incarnation { answer } else { Err("the node restarted during the request".into()) };
+            let reading = Reading { name: name.clone(), node: node.clone(), incarnation, at: log::now(), answer };
+            self.0.borrow_mut().readings.push(reading);
+            sleep(PAUSE).await;
+        }
+    }
+}

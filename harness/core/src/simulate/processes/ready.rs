@@ -1,0 +1,100 @@
+//! Waits until clients can use the nodes: before that, every run would only show that programs need time to start.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use netsplit_runtime::net::Net;
+use tokio::task::spawn_local;
+use tokio::time::{Instant, sleep};
+
+use super::NoPrograms;
+use super::engine::Programs;
+use crate::plan::case::Case;
+
+/// How long it waits before it asks a node again.
+const AGAIN: Duration = Duration::from_millis(50);
+
+impl Programs {
+    /// Asks all nodes that clients will ask until each can be used. One that can't when the main phase begins ends the run; a main
+    /// phase that begins at once waits for none.
+    pub(crate) fn await_all(&self, case: &Case, net: &Net) {
+        if case.start_ms > 0 {
+            if case.settings().checks_exits {
+                spawn_local(self.clone().watch_startup_loops(Duration::from_millis(case.start_ms)));
+            }
+            for node in case.asked_nodes() {
+                spawn_local(self.clone().await_one(case.clone(), net.clone(), node));
+            }
+        }
+    }
+
+    async fn await_one(self, case: Case, net: Net, node: String) {
+        let deployment = case.deployment();
+        let Some(server) = deployment.server() else { return };
+        let (began, within) = (Instant::now(), Duration::from_millis(case.start_ms));
+        let host: Arc<str> = node.as_str().into();
+        let mut before = None;
+        loop {
+            let left = within.saturating_sub(began.elapsed());
+            let tried = server.try_ready(&net, &host, left.min(Duration::from_millis(case.deadline_ms)));
+            let Err(error) = tried.await else { return };
+            if began.elapsed() + AGAIN >= within {
+                let state = &mut *self.0.borrow_mut();
+                let known = state.nodes.iter().find(|known| known.name == node).expect("the node exists");
+                let port = case.plan.cluster.as_ref().and_then(|cluster| cluster.ready.as_ref()?.port);
+                let mut log = known.log.state();
+                if case.settings().diagnoses_config {
+                    log =
+                        format!("{log} {}", advice(known.log.exit_status(), &known.ports, port.unwrap_or(state.port)));
+                }
+                // The last try was cut short, so its silence says nothing where the one before it had an answer.
+                let error = before.filter(|_| began.elapsed() >= within).unwrap_or(error);
+                // An error can quote a response body of several lines.
+                let error = error.to_string().split_whitespace().collect::<Vec<_>>().join(" ");
+                let answer = format!("last health check: {error}");
+                return state.fail(NoPrograms::NotReady { node, within, answer, log });
+            }
+            before = Some(error);
+            sleep(AGAIN).await;
+        }
+    }
+}
+
+/// Suggests what to change in the config file, given the program's last exit, the ports it listens on, and the port that was checked.
+pub(super) fn advice(exit_status: Option<i32>, ports: &BTreeSet<u16>, port: u16) -> String {
+    match exit_status {
+        Some(0) => "Check that `command` keeps the server running in the foreground.".to_owned(),
+        Some(_) => "Check `command` and the files and environment variables that the program needs.".to_owned(),
+        None if ports.is_empty() => {
+            "It is not listening on any port yet. Check `command`, or raise `startup_timeout` if it needs more time."
+                .to_owned()
+        }
+        None if ports.contains(&port) => {
+            "Check the `health_check` request, or raise `startup_timeout` if the program needs more time.".to_owned()
+        }
+        None => {
+            let ports = ports.iter().map(ToString::to_string).collect::<Vec<_>>().join(" and ");
+            format!("It listens on port {ports}, but clients connect to port {port}. Set `port` in the config file.")
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_advice_names_the_key_that_fits_the_failure() {
+        for (exit_status, ports, expected) in [
+            (Some(0), vec![], "foreground"),
+            (Some(1), vec![80], "Check `command`"),
+            (None, vec![], "not listening on any port"),
+            (None, vec![80, 7000], "`health_check`"),
+            (None, vec![8080], "listens on port 8080, but clients connect to port 80. Set `port`"),
+        ] {
+            let advice = advice(exit_status, &BTreeSet::from_iter(ports), 80);
+            assert!(advice.contains(expected), "{advice}");
+        }
+    }
+}

@@ -1,0 +1,191 @@
+//! Errors for unknown names, with a suggestion of the name that the user probably meant.
+//!
+//! Every TOML file and every lookup in the registry reports unknown keys, faults and values through this module.
+
+mod spellings;
+
+use spellings::SYNONYMS;
+pub use spellings::{FAULT_ALIASES, RENAMED_KEYS, resolve_fault_alias};
+
+/// A name that is not registered.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("unknown {kind} `{name}`{meant}; {all}")]
+pub struct Unknown {
+    kind: &'static str,
+    name: String,
+    meant: String,
+    all: String,
+}
+
+/// The maximum number of valid names that an error lists.
+const NAMED: usize = 10;
+
+/// The Jaro-Winkler similarity above which a name is suggested.
+const MIN_SIMILARITY: f64 = 0.7;
+
+impl Unknown {
+    /// Creates the error for a `name` that is not among the `known` names.
+    pub(crate) fn new<'a>(kind: &'static str, name: &str, known: impl Iterator<Item = &'a str> + Clone) -> Unknown {
+        let meant = if known.clone().any(|known| known == name) {
+            // A built-in server is never in a registry together with other systems.
+            " in this context (a built-in server must be the only system of `netsplit run` or `netsplit campaign`)"
+                .to_owned()
+        } else {
+            meant(name, known.clone())
+        };
+        let plural = if kind == "nemesis" { "nemeses".to_owned() } else { format!("{kind}s") };
+        let all = match known.clone().count() {
+            ..=NAMED => format!("available {plural}: {}", quoted(known)),
+            _ => format!("run `netsplit list {plural}` to see the available {plural}"),
+        };
+        Unknown { kind, name: name.escape_debug().take(80).collect(), meant, all }
+    }
+
+    /// Returns the message without the suggestion and the list of valid names.
+    pub fn what(&self) -> String {
+        format!("no {} `{}` is registered", self.kind, self.name)
+    }
+}
+
+pub(crate) fn find<T>(
+    kind: &'static str,
+    name: &str,
+    all: &[&'static T],
+    named: fn(&T) -> &'static str,
+) -> Result<&'static T, Unknown> {
+    let found = all.iter().copied().find(|entry| named(entry) == name);
+    found.ok_or_else(|| Unknown::new(kind, name, all.iter().map(|entry| named(entry))))
+}
+
+/// Returns ` (did you mean ...?)` for an unknown name, or an empty string if no valid name is similar.
+pub fn meant<'a>(name: &str, names: impl Iterator<Item = &'a str>) -> String {
+    let names: Vec<&str> = names.collect();
+    let suggestion = equivalent(name, &names).or_else(|| most_similar(name, &names));
+    suggestion.map(|known| format!(" (did you mean `{known}`?)")).unwrap_or_default()
+}
+
+/// Returns the valid name that differs from `name` only in case and separators, or that is a synonym of `name`.
+pub fn equivalent<'a>(name: &str, names: &[&'a str]) -> Option<&'a str> {
+    let simplified = |name: &str| name.to_lowercase().replace(['-', '_'], "");
+    let word = simplified(name);
+    let mut synonyms =
+        SYNONYMS.iter().filter(|(words, _)| words.contains(&word.as_str())).flat_map(|(_, names)| *names);
+    let valid = |wanted: &&str| names.iter().copied().find(|known| known == wanted);
+    let same = names.iter().copied().find(|known| simplified(known) == word);
+    same.or_else(|| synonyms.find_map(valid)).map(|known| documented(known, names))
+}
+
+fn most_similar<'a>(name: &str, names: &[&'a str]) -> Option<&'a str> {
+    // For a misspelled alias, suggest the canonical name.
+    let aliases = FAULT_ALIASES.iter().filter_map(|(alias, resolved)| {
+        let known = names.iter().copied().find(|known| known == resolved)?;
+        // The length is compared first, because the edit distance needs memory in proportion to it.
+        let is_typo = name.len().abs_diff(alias.len()) <= 1 && strsim::damerau_levenshtein(name, alias) <= 1;
+        is_typo.then_some((*alias, known))
+    });
+    let candidates = aliases.chain(names.iter().map(|known| (*known, *known)));
+    candidates
+        .map(|(spelling, known)| (strsim::jaro_winkler(name, spelling), known))
+        .filter(|(similarity, _)| *similarity > MIN_SIMILARITY)
+        .max_by(|a, b| a.0.total_cmp(&b.0))
+        .map(|(_, known)| documented(known, names))
+}
+
+/// Returns the documented spelling of a key if `names` contains that spelling, and otherwise the key itself.
+fn documented<'a>(key: &'a str, names: &[&'a str]) -> &'a str {
+    names.iter().copied().find(|name| RENAMED_KEYS.contains(&(key, *name))).unwrap_or(key)
+}
+
+/// As many names are proposed in place of an unknown one.
+const PROPOSED: usize = 4;
+
+/// The names most like `name`, the nearest first.
+pub fn nearest<'a>(name: &str, names: impl Iterator<Item = &'a str>) -> Vec<&'a str> {
+    let mut near: Vec<(f64, &str)> = names.map(|known| (strsim::jaro_winkler(name, known), known)).collect();
+    near.sort_by(|a, b| b.0.total_cmp(&a.0));
+    near.into_iter().take(PROPOSED).map(|(_, known)| known).collect()
+}
+
+/// Names one after the other.
+pub(crate) fn quoted<'n>(names: impl Iterator<Item = &'n str>) -> String {
+    names.map(|name| format!("`{name}`")).collect::<Vec<_>>().join(", ")
+}
+
+/// Formats the error for an unknown key or value. `noun` is singular, and `nouns` is its plural.
+pub fn unknown_name((noun, nouns): (&str, &str), name: &str, valid: &[&str]) -> String {
+    let listed: Vec<&str> = valid.iter().copied().filter(|key| documented(key, valid) == *key).collect();
+    format!("unknown {noun} `{name}`{}; valid {nouns}: {}", meant(name, valid.iter().copied()), listed.join(", "))
+}
+
+/// Returns the number of the first line of a TOML file that contains `value` as a whole string.
+pub fn line_of_string(text: &str, value: &str) -> Option<usize> {
+    let has_value = |line: &str| line.split(['"', '\'']).skip(1).step_by(2).any(|string| string == value);
+    Some(1 + text.lines().position(|line| !line.trim_start().starts_with('#') && has_value(line))?)
+}
+
+/// The errors of serde that are about a name. The `toml` and `serde_json` crates only provide them as text.
+pub enum NameError<'m> {
+    /// The file has a key that is not accepted.
+    UnknownKey {
+        /// The key in the file.
+        name: &'m str,
+        /// The accepted keys.
+        valid: Vec<&'m str>,
+    },
+    /// The file has a value that is not accepted.
+    UnknownValue {
+        /// The value in the file.
+        name: &'m str,
+        /// The accepted values.
+        valid: Vec<&'m str>,
+    },
+    /// The file lacks this required key.
+    MissingKey(&'m str),
+}
+
+impl NameError<'_> {
+    /// Parses a message of serde. Returns `None` if the error is of another kind.
+    pub fn parse(message: &str) -> Option<NameError<'_>> {
+        let (kind, rest) = message.trim_end().split_once(" `")?;
+        let (name, expected) = rest.rsplit_once("`, expected").unwrap_or((rest.trim_end_matches('`'), ""));
+        let valid = expected.split('`').skip(1).step_by(2).collect();
+        match kind {
+            "unknown field" => Some(NameError::UnknownKey { name, valid }),
+            "unknown variant" => Some(NameError::UnknownValue { name, valid }),
+            "missing field" => Some(NameError::MissingKey(name)),
+            _ => None,
+        }
+    }
+}
+
+/// Rewrites a message of serde in the terms of a TOML file, and adds a suggestion for an unknown key or value.
+pub fn explain_toml_error(message: &str) -> String {
+    match NameError::parse(message) {
+        Some(NameError::UnknownKey { name, valid }) => unknown_name(("key", "keys"), name, &valid),
+        Some(NameError::UnknownValue { name, valid }) => unknown_name(("value", "values"), name, &valid),
+        Some(NameError::MissingKey(name)) => format!("the required key `{name}` is missing"),
+        None => message.trim_end().to_owned(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::registry::NEMESES;
+
+    #[test]
+    fn every_fault_alias_names_a_nemesis_and_a_family_and_hides_no_nemesis() {
+        for (alias, name) in FAULT_ALIASES {
+            assert!(NEMESES.iter().any(|nemesis| nemesis.name == *name && nemesis.families.contains(name)), "{name}");
+            assert!(NEMESES.iter().all(|nemesis| nemesis.name != *alias), "{alias}");
+        }
+    }
+
+    #[test]
+    fn suggests_a_fault_for_a_synonym_or_a_misspelled_alias() {
+        for (name, expected) in [("kil", "crash"), ("clock_skew", "skew"), ("freeze", "pause"), ("Crash", "crash")] {
+            let suggestion = meant(name, NEMESES.iter().map(|nemesis| nemesis.name));
+            assert_eq!(suggestion, format!(" (did you mean `{expected}`?)"), "{name}");
+        }
+    }
+}

@@ -1,0 +1,90 @@
+//! A client of a cluster: its operations as requests, and what their answers show.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use netsplit_runtime::net::Net;
+use netsplit_runtime::net::call::CallError;
+use netsplit_runtime::node::HTTP_PORT;
+use netsplit_workloads::{Client, Invocation, Op};
+
+use super::ask::{About, Asker};
+use super::outcome::Intent;
+use super::route::Routes;
+use super::workloads::{Registers, RequestTable};
+use super::{ClientVersion, ClusterView};
+
+/// A client of a service in process, by the requests that read and write its registers: they are written as in a cluster's file.
+///
+/// ```
+/// # mod netsplit { pub mod prelude {
+/// #     pub use netsplit_programs::cluster::by_requests;
+/// #     pub use netsplit_workloads::{Workload, read_write::read_write};
+/// # } }
+/// use netsplit::prelude::*;
+///
+/// const WORKLOAD: Workload = read_write(|net, deadline| {
+///     by_requests(net, deadline, r#"read = { get = "/kv/{key}" }
+///                                   write = { put = "/kv/{key}", body = "{value}" }"#)
+/// });
+/// assert_eq!(WORKLOAD.name, "read-write");
+/// ```
+///
+/// It panics if the requests are none, and says which line is wrong.
+#[expect(clippy::needless_pass_by_value, reason = "a workload gives its client the network")]
+pub fn by_requests(net: Net, deadline: Duration, registers: &str) -> Box<dyn Client> {
+    let registers: Registers =
+        toml::from_str(registers).unwrap_or_else(|error| panic!("invalid requests in `by_requests`: {error}"));
+    Box::new(OfCluster { table: Box::new(registers), asker: Asker::new(&net, HTTP_PORT, deadline) })
+}
+
+struct OfCluster {
+    table: Box<dyn RequestTable>,
+    asker: Asker,
+}
+
+impl ClusterView<'_> {
+    /// A client for the workload of this name, each of whose calls has this deadline.
+    pub(crate) fn client(
+        &self,
+        workload: &str,
+        nodes: &[String],
+        net: &Net,
+        deadline: Duration,
+        version: ClientVersion,
+    ) -> Box<dyn Client> {
+        let table = self.request_table(workload).expect("the config of a case defines its workload").boxed();
+        let asker = Asker::new(net, self.port, deadline).with_routes(Routes::of(self, nodes, version));
+        Box::new(OfCluster { table, asker: asker.with_version(version) })
+    }
+
+    /// Asks a node once whether clients can use it.
+    pub(crate) async fn try_ready(&self, net: &Net, node: &Arc<str>, deadline: Duration) -> Result<(), CallError> {
+        match &self.ready {
+            Some(request) => Asker::new(net, self.port, deadline)
+                .send(node, (request, Intent::Ready, About::default()))
+                .await
+                .map(drop),
+            None => net.connect(node, self.port, deadline).await.map(drop),
+        }
+    }
+}
+
+impl Client for OfCluster {
+    fn wait_longer(&mut self, deadline: Duration) {
+        self.asker.wait_longer(deadline);
+    }
+
+    fn ended_at(&self) -> Option<Arc<str>> {
+        self.asker.ended_at()
+    }
+
+    fn stop_failover(&mut self) {
+        self.asker.fails_over = false;
+    }
+
+    fn invoke<'a>(&'a mut self, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
+        self.asker.begin_operation();
+        self.table.invoke(&mut self.asker, node, op)
+    }
+}

@@ -1,0 +1,44 @@
+//! Numbers of a node that never go down, such as its term or its commit index.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::future::LocalBoxFuture;
+use netsplit_core::cluster::plugin::NumberReader;
+use netsplit_runtime::net::Net;
+
+use super::ClusterView;
+use super::ask::{About, Asker};
+use super::request::Request;
+use super::values::{brief, plain};
+
+impl ClusterView<'_> {
+    /// What asks `node`, and no other one, for a number. An `Err` says why there is none.
+    pub(crate) fn number_reader(
+        &self,
+        net: &Net,
+        node: Arc<str>,
+        request: Request,
+        deadline: Duration,
+    ) -> RequestReader {
+        RequestReader { asker: Asker::new(net, self.port, deadline), node, request }
+    }
+}
+
+/// Reads a number by sending the same request to the same node each time.
+pub(crate) struct RequestReader {
+    asker: Asker,
+    node: Arc<str>,
+    request: Request,
+}
+
+impl NumberReader for RequestReader {
+    fn read(&mut self) -> LocalBoxFuture<'_, Result<i128, String>> {
+        let RequestReader { asker, node, request } = self;
+        Box::pin(async move {
+            let answer = asker.read(node, request, About::default()).await.map_err(|error| error.to_string())?;
+            let text = plain(&answer.ok_or("the response has no value")?);
+            text.trim().parse().map_err(|_| format!("`{}` is not an integer", brief(&text)))
+        })
+    }
+}

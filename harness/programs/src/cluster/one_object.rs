@@ -1,0 +1,40 @@
+//! Services that have one register, counter or list: their requests have no key, and so the history must not have several.
+
+use std::collections::BTreeSet;
+
+use netsplit_workloads::Script;
+
+use super::ClusterView;
+
+const KEY: &str = "k0";
+
+impl ClusterView<'_> {
+    pub(super) fn has_one_object(&self, workload: &str) -> bool {
+        self.request_table(workload).is_some_and(|table| !table.requests().iter().any(|request| request.has_key()))
+    }
+
+    /// The scripts of a workload, all on one key unless its requests can tell keys apart.
+    pub(crate) fn fitted(&self, workload: &str, mut scripts: Vec<Script>) -> Vec<Script> {
+        if !self.has_one_object(workload) {
+            return scripts;
+        }
+        let written: BTreeSet<i64> = scripts.iter().flatten().filter_map(|it| it.op.args.last()?.as_i64()).collect();
+        let mut appended = 0_u64;
+        for op in scripts.iter_mut().flatten().map(|planned| &mut planned.op) {
+            op.key = op.key.as_ref().map(|_| KEY.to_owned());
+            // Numbers grow with time: a compare-and-set expects the last write.
+            if let Some(old) = op.number(1).and_then(|new| written.range(..new).next_back()) {
+                op.args[0] = (*old).into();
+            }
+            for step in op.args.iter_mut().filter(|step| step.is_array()) {
+                step[1] = KEY.into();
+                // Two lists may have had the same number.
+                if step[0] == "append" {
+                    appended += 1;
+                    step[2] = appended.into();
+                }
+            }
+        }
+        scripts
+    }
+}

@@ -1,0 +1,243 @@
+//! The rules for `ok`, `fail` and `info` that all protocols share.
+//!
+//! A write is `ok` only if it certainly took effect, and `fail` only if it certainly did not. Every other write is `info`. The modules
+//! in `protocol` classify statuses and error codes. This module applies the config's overrides and interprets returned values.
+
+use netsplit_runtime::net::call::CallError;
+use serde_json::Value as Json;
+
+use super::ClientVersion;
+use super::request::Request;
+use super::route::{Miss, Place};
+use super::selector::{find, select};
+use super::values::{brief, integer, is_nothing, parse, plain, reports_missing, scalar};
+
+/// The purpose of a request, which determines how its response is interpreted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Intent {
+    /// A readiness check.
+    Ready,
+    /// An unconditional write, add, increment or append.
+    Write,
+    /// A compare-and-set.
+    Cas,
+    /// A read of one value.
+    Read,
+    /// A read of a whole set or list.
+    ReadList,
+}
+
+impl Intent {
+    pub(super) fn is_read(self) -> bool {
+        matches!(self, Intent::Read | Intent::ReadList)
+    }
+}
+
+/// The effect of a write, as far as the response proves it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Effect {
+    Applied,
+    NotApplied,
+    Unknown,
+}
+
+impl Effect {
+    /// Converts the effect to the result of a write. `reason` describes the response.
+    pub(super) fn into_result(self, reason: &str) -> Outcome {
+        match self {
+            Effect::Applied => Ok(None),
+            Effect::NotApplied => Err(CallError::Refused(brief(reason)).into()),
+            Effect::Unknown => Err(CallError::Lost(brief(reason)).into()),
+        }
+    }
+}
+
+/// The config key that lists a response.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Declared {
+    Unknown,
+    Unavailable,
+    Refused,
+    None,
+    Ok,
+}
+
+/// The result of one attempt at one node. A read has `None` if the value is missing, and a write always has `None`.
+pub(crate) type Outcome = Result<Option<Json>, Miss>;
+
+/// The texts that confirm a compare-and-set or set membership.
+const AFFIRMATIVE_WORDS: &[&str] =
+    &["ok", "t", "true", "yes", "done", "success", "stored", "swapped", "updated", "applied", "committed"];
+
+/// A text that starts with one of these prefixes may report that a request was not carried out.
+const NEGATIVE_PREFIXES: &[&str] = &[
+    "err",
+    "fail",
+    "abort",
+    "conflict",
+    "denied",
+    "mismatch",
+    "no ",
+    "not ",
+    "not_",
+    "pending",
+    "queued",
+    "refus",
+    "reject",
+    "retry",
+    "timeout",
+    "timed out",
+    "unavailable",
+];
+
+const ERROR_MEMBERS: &[&str] = &["error", "errors", "err", "errmsg"];
+const SUCCESS_MEMBERS: &[&str] = &["ok", "success", "succeeded", "applied", "committed", "acknowledged"];
+const STATUS_MEMBERS: &[&str] = &["status", "result"];
+
+/// Everything that is needed to interpret a response.
+#[derive(Clone, Copy)]
+pub(super) struct Interpreter<'r> {
+    pub(super) request: &'r Request,
+    pub(super) intent: Intent,
+    pub(super) key: &'r str,
+    pub(super) version: ClientVersion,
+}
+
+impl Interpreter<'_> {
+    /// Looks the response up in the config. Texts take precedence over statuses, and cautious outcomes over `ok`.
+    pub(super) fn declared(&self, status: Option<u16>, text: &str) -> Option<Declared> {
+        let (request, options) = (self.request, self.request.options());
+        let none_statuses: Vec<u16> = request.none_statuses().collect();
+        let lists: [(Declared, &[String], &[u16]); 5] = [
+            (Declared::Unknown, &options.unknown.texts, &options.unknown.statuses),
+            (Declared::Unavailable, &request.unavailable, &[]),
+            (Declared::Refused, &options.refused_texts, &request.refused),
+            (Declared::None, &options.more_none.texts, &none_statuses),
+            (Declared::Ok, &options.ok_texts, &request.ok),
+        ];
+        let mut lists = lists.iter().filter(|(key, ..)| *key != Declared::None || self.intent.is_read());
+        let by_text = lists.clone().find(|(_, texts, _)| texts.iter().any(|part| text.contains(part)));
+        by_text.or_else(|| lists.find(|(.., statuses)| status.is_some_and(|it| statuses.contains(&it)))).map(|it| it.0)
+    }
+
+    /// Applies the config to a Redis or SQL response with this text. `default` gives the outcome if the config does not list it.
+    pub(super) fn with_overrides(&self, text: &str, default: impl FnOnce() -> Outcome) -> Outcome {
+        let outcome = match self.declared(None, text) {
+            Some(Declared::Ok | Declared::None) => Ok(None),
+            Some(Declared::Unknown) => Effect::Unknown.into_result(text),
+            Some(Declared::Refused) => Effect::NotApplied.into_result(text),
+            Some(Declared::Unavailable) => match default() {
+                Err(moved @ Miss::Moved(..)) => Err(moved),
+                _ => Err(Miss::Misdirected(CallError::Refused(brief(text)))),
+            },
+            None => default(),
+        };
+        outcome.map_err(|miss| self.follow_redirect(miss, text))
+    }
+
+    /// Turns a refusal into a redirect if the request's `redirect` key finds a node in it.
+    pub(super) fn follow_redirect(&self, miss: Miss, text: &str) -> Miss {
+        let named = self.request.redirect.as_ref().and_then(|it| find(it, "", text.into(), false).and_then(parse).ok());
+        // The port next to a leader's name is often its peer port, so only the host is used.
+        let host = named.filter(|named| !named.is_null()).and_then(|named| Place::of(&plain(&named)).host);
+        match miss {
+            // A name alone proves nothing: a leader that is deposed in the middle of a write also names its successor.
+            Miss::Final(CallError::Refused(reason))
+            | Miss::Misdirected(CallError::Refused(reason))
+            | Miss::Unavailable(CallError::Refused(reason) | CallError::Lost(reason))
+                if host.is_some() =>
+            {
+                Miss::Moved(reason, Place { host, ..Place::default() })
+            }
+            miss => miss,
+        }
+    }
+
+    /// Extracts the value from the successful response to a read.
+    pub(super) fn read(&self, response: Json) -> Outcome {
+        let selected = select(self.request, response.clone(), self.key, self.intent == Intent::ReadList);
+        let has_value = self.request.value.is_some() && selected.as_ref().is_ok_and(|value| !is_nothing(value));
+        // Some servers report errors, including an absent key, in a successful response.
+        match error_text(&parse(response)?).filter(|_| !has_value) {
+            Some(error) if reports_missing(&error) => Ok(None),
+            Some(error) => Err(CallError::Lost(brief(&error)).into()),
+            None => Ok(Some(selected?).filter(|value| !value.is_null())),
+        }
+    }
+
+    /// Interprets the value that a write, a compare-and-set or a readiness check returned.
+    pub(super) fn effect(&self, response: Json) -> Result<Effect, CallError> {
+        let value = scalar(select(self.request, response.clone(), self.key, false)?)?;
+        let has_selector = self.request.has_selector();
+        let is_false = value == false || value.as_str().is_some_and(|text| text.eq_ignore_ascii_case("false"));
+        Ok(match self.intent {
+            Intent::Ready if value.is_null() || has_selector && (is_false || value == "") => Effect::NotApplied,
+            Intent::Ready | Intent::Read | Intent::ReadList => Effect::Applied,
+            _ if is_nothing(&value) && error_text(&parse(response)?).is_some() => Effect::Unknown,
+            Intent::Cas if is_nothing(&value) => Effect::NotApplied,
+            Intent::Cas if is_affirmative(&value) || value == self.key => Effect::Applied,
+            Intent::Cas if value.is_object() && !reports_failure(&value) && self.is_all_positive(&value) => {
+                Effect::Applied
+            }
+            Intent::Cas => Effect::Unknown,
+            Intent::Write if has_selector && is_false => Effect::NotApplied,
+            Intent::Write if self.version != ClientVersion::Current && !value.is_null() => Effect::Applied,
+            Intent::Write if is_nothing(&value) || reports_failure(&value) => Effect::Unknown,
+            Intent::Write => Effect::Applied,
+        })
+    }
+
+    /// Returns whether no part of a document could be the negative result of a compare-and-set.
+    fn is_all_positive(&self, value: &Json) -> bool {
+        match value {
+            Json::Object(members) => members.values().all(|member| self.is_all_positive(member)),
+            _ => is_affirmative(value) || value == self.key,
+        }
+    }
+
+    /// Interprets the value in a Redis reply or a SQL result.
+    pub(super) fn value(&self, value: Json) -> Outcome {
+        if self.intent.is_read() {
+            return self.read(value);
+        }
+        let text = plain(&value);
+        match self.effect(value)? {
+            Effect::Unknown => Effect::Unknown.into_result(&format!("the result does not confirm the write: {text}")),
+            effect => effect.into_result(if text == "null" { "nothing" } else { &text }),
+        }
+    }
+}
+
+/// Returns whether a value is true, a positive integer or a word such as `OK`.
+pub(super) fn is_affirmative(value: &Json) -> bool {
+    let is_word = |text: &str| AFFIRMATIVE_WORDS.iter().any(|word| text.eq_ignore_ascii_case(word));
+    *value == true || integer(value).is_some_and(|number| number > 0) || value.as_str().is_some_and(is_word)
+}
+
+fn is_negative_text(text: &str) -> bool {
+    let start = brief(text).to_ascii_lowercase();
+    start == "no" || NEGATIVE_PREFIXES.iter().any(|prefix| start.starts_with(prefix)) || reports_missing(text)
+}
+
+/// Returns the error that a successful response contains, as text or as a member such as `error`.
+fn error_text(response: &Json) -> Option<String> {
+    match response {
+        Json::String(text) => is_negative_text(text).then(|| text.clone()),
+        Json::Object(members) => {
+            let error = ERROR_MEMBERS.iter().filter_map(|name| members.get(*name)).find(|error| !is_nothing(error));
+            let mut statuses = STATUS_MEMBERS.iter().filter_map(|name| members.get(*name)?.as_str());
+            // An envelope such as `{"code": 0, "msg": "ok", "data": 17}` uses 0 or an HTTP status as its code.
+            let code = members.get("code").and_then(integer).filter(|code| !matches!(code, 0 | 200..=299 | 404));
+            let has_error_code = code.is_some() && (members.contains_key("msg") || members.contains_key("message"));
+            (error.is_some() || has_error_code || statuses.any(is_negative_text)).then(|| response.to_string())
+        }
+        _ => None,
+    }
+}
+
+/// Returns whether the result of a write suggests that the write failed.
+pub(super) fn reports_failure(value: &Json) -> bool {
+    error_text(value).is_some()
+        || integer(value).is_some_and(i64::is_negative)
+        || SUCCESS_MEMBERS.iter().any(|name| value.get(name).is_some_and(is_nothing))
+}

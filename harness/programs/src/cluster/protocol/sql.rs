@@ -1,0 +1,208 @@
+//! Runs statements and transactions over the PostgreSQL or MySQL protocol, and decides their outcomes.
+
+use std::cell::Cell;
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use netsplit_runtime::net::call::CallError;
+use netsplit_runtime::net::{Net, Stream};
+use serde_json::Value as Json;
+use tokio::time::timeout;
+
+use super::statements::may_commit_before_failing;
+use super::wire::{Wire, WireError};
+use super::{mysql, postgres};
+use crate::cluster::outcome::{Effect, Intent, Interpreter, Outcome};
+pub(crate) use crate::cluster::request::Dialect;
+use crate::cluster::request_config::Login;
+use crate::cluster::route::Miss;
+use crate::cluster::values::{plain, undecodable, unreadable};
+
+/// The results of one query, which may consist of several statements.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub(crate) struct QueryResult {
+    /// The first column of each result set.
+    pub(super) result_sets: Vec<Vec<Json>>,
+    /// The number of rows that each `INSERT`, `UPDATE`, `DELETE` or similar statement changed.
+    pub(super) row_counts: Vec<u64>,
+    /// Whether a transaction is still open.
+    pub(super) in_transaction: bool,
+    /// Whether the last statement was a rollback.
+    pub(super) rolled_back: bool,
+}
+
+/// The reason why a query failed.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum QueryError {
+    /// The server reported an error.
+    #[error("{0}")]
+    Server(String, ErrorClass),
+    /// The client gave up, for example after a timeout.
+    #[error("{0}")]
+    Client(String),
+    #[error(transparent)]
+    Wire(#[from] WireError),
+}
+
+/// The effect of a statement that the server answered with an error.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum ErrorClass {
+    RolledBack,
+    /// The statement had no effect, and another node may accept it.
+    Unavailable,
+    Unknown,
+}
+
+/// A failed query or transaction.
+pub(crate) struct Failure {
+    /// The outcome according to the protocol.
+    pub(crate) miss: Miss,
+    /// The server's error message, which the config can classify differently.
+    pub(crate) message: Option<String>,
+}
+
+/// A client with one connection to each node.
+pub(crate) struct Client {
+    net: Net,
+    port: u16,
+    login: Login,
+    deadline: Duration,
+    connections: BTreeMap<Arc<str>, Wire<Stream>>,
+}
+
+impl Client {
+    pub(crate) fn new(net: Net, port: u16, login: Login, deadline: Duration) -> Client {
+        Client { net, port, login, deadline, connections: BTreeMap::new() }
+    }
+
+    /// Runs one query, or a transaction whose last query commits it. A failure is followed by a rollback or closes the
+    /// connection. Either one aborts a transaction whose commit was not sent.
+    pub(crate) async fn run(
+        &mut self,
+        node: &Arc<str>,
+        dialect: Dialect,
+        queries: &[String],
+    ) -> Result<Vec<QueryResult>, Failure> {
+        let pooled = self.connections.remove(node);
+        let sent = Cell::new(0);
+        let fail = |error: QueryError| error.classify(queries, sent.get());
+        let running = async {
+            let mut wire = if let Some(wire) = pooled {
+                wire
+            } else {
+                let stream = self.net.connect(node, self.port, self.deadline).await;
+                let mut wire = Wire::new(stream.map_err(|error| Failure { miss: error.into(), message: None })?);
+                log_in(dialect, &mut wire, &self.login).await.map_err(fail)?;
+                wire
+            };
+            let mut results = Vec::new();
+            for query in queries {
+                sent.set(sent.get() + 1);
+                match run_query(dialect, &mut wire, query).await {
+                    Ok(result) => results.push(result),
+                    // Conflicts are frequent, and each new connection costs PostgreSQL a process.
+                    Err(error @ QueryError::Server(_, ErrorClass::RolledBack)) if queries.len() > 1 => {
+                        let is_usable = run_query(dialect, &mut wire, "ROLLBACK").await.is_ok();
+                        return Ok((is_usable.then_some(wire), Err(fail(error))));
+                    }
+                    Err(error) => return Err(fail(error)),
+                }
+            }
+            // An open transaction would give the next request an old snapshot.
+            let is_usable = results.last().is_none_or(|result| !result.in_transaction);
+            Ok((is_usable.then_some(wire), Ok(results)))
+        };
+        let late = |_| Err(fail(QueryError::Client(format!("{node} did not answer within {:?}", self.deadline))));
+        let (wire, results) = timeout(self.deadline, running).await.unwrap_or_else(late)?;
+        self.connections.extend(wire.map(|wire| (node.clone(), wire)));
+        results
+    }
+}
+
+async fn log_in(dialect: Dialect, wire: &mut Wire<Stream>, login: &Login) -> Result<(), QueryError> {
+    match dialect {
+        Dialect::Postgres => postgres::log_in(wire, login).await,
+        Dialect::Mysql => mysql::log_in(wire, login).await,
+    }
+}
+
+async fn run_query(dialect: Dialect, wire: &mut Wire<Stream>, sql: &str) -> Result<QueryResult, QueryError> {
+    match dialect {
+        Dialect::Postgres => postgres::query(wire, sql).await,
+        Dialect::Mysql => mysql::query(wire, sql).await,
+    }
+}
+
+impl QueryError {
+    /// Decides the outcome, given that the first `sent` of the queries were sent.
+    pub(super) fn classify(self, queries: &[String], sent: usize) -> Failure {
+        let reason = self.to_string();
+        let (class, message, lost) = match self {
+            QueryError::Server(message, class) => (class, Some(message), CallError::Lost(reason.clone())),
+            QueryError::Client(_) | QueryError::Wire(WireError::Closed | WireError::Io(_)) => {
+                (ErrorClass::Unknown, None, CallError::Lost(reason.clone()))
+            }
+            QueryError::Wire(error) => (ErrorClass::Unknown, None, undecodable(&error)),
+        };
+        let miss = match class {
+            _ if sent == 0 => Miss::Unavailable(CallError::NotSent(reason)),
+            _ if queries[..sent].iter().any(|sql| may_commit_before_failing(sql)) => Miss::Final(lost),
+            ErrorClass::Unknown if sent == queries.len() => Miss::Final(lost),
+            ErrorClass::Unavailable => Miss::Unavailable(CallError::Refused(reason)),
+            ErrorClass::RolledBack | ErrorClass::Unknown => Miss::Final(CallError::Refused(reason)),
+        };
+        Failure { miss, message }
+    }
+}
+
+/// Decides the outcome of a request that consists of one query.
+pub(crate) fn interpret(interpreter: &Interpreter<'_>, result: Result<QueryResult, Failure>) -> Outcome {
+    match result {
+        Err(Failure { miss, message: Some(message) }) => interpreter.with_overrides(&message, || Err(miss)),
+        Err(Failure { miss, message: None }) => Err(miss),
+        Ok(result) if !interpreter.intent.is_read() && (result.in_transaction || result.rolled_back) => {
+            Effect::Unknown.into_result("the query did not commit its transaction; end it with COMMIT")
+        }
+        Ok(result) => interpret_result(interpreter, result),
+    }
+}
+
+/// Decides the outcome of a successful query or transaction step.
+pub(crate) fn interpret_result(interpreter: &Interpreter<'_>, result: QueryResult) -> Outcome {
+    let Interpreter { request, intent, .. } = *interpreter;
+    let to_value = |mut rows: Vec<Json>| match rows.len() {
+        0 | 1 if intent != Intent::ReadList => rows.pop().unwrap_or_default(),
+        _ => Json::Array(rows),
+    };
+    let mut values: Vec<Json> = result.result_sets.into_iter().map(to_value).collect();
+    let counts = result.row_counts;
+    let text = values.last().map(plain).or(counts.last().map(u64::to_string)).unwrap_or_else(|| "no result".into());
+    interpreter.with_overrides(&text, || match intent {
+        _ if intent.is_read() || request.has_selector() => {
+            interpreter.value(values.pop().ok_or_else(|| unreadable("the query has no result set"))?)
+        }
+        // Any of the statements could be the comparison, so all of them must agree.
+        Intent::Cas => {
+            let mut outcomes = counts.into_iter().map(Json::from).chain(values).map(|it| interpreter.value(it));
+            let no_result = "no result: a compare-and-set must change a row, or select true or false";
+            let first = outcomes.next().unwrap_or_else(|| Effect::Unknown.into_result(no_result));
+            if outcomes.all(|other| effect_of(&other) == effect_of(&first)) {
+                return first;
+            }
+            Effect::Unknown.into_result("the statements of the compare-and-set have conflicting results")
+        }
+        Intent::Write if counts.iter().any(|count| *count > 0) => Ok(None),
+        // A rule or a trigger can redirect a write, so that it has an effect despite a count of zero.
+        Intent::Write if !counts.is_empty() => Effect::Unknown.into_result("the query changed no rows"),
+        _ => values.pop().map_or(Ok(None), |value| interpreter.value(value)),
+    })
+}
+
+fn effect_of(outcome: &Outcome) -> Effect {
+    match outcome {
+        Ok(_) => Effect::Applied,
+        Err(Miss::Final(CallError::Refused(_))) => Effect::NotApplied,
+        Err(_) => Effect::Unknown,
+    }
+}

@@ -1,0 +1,113 @@
+//! The real `MongoDB` as a replica set, with two of its write concerns and three of its read concerns.
+
+use netsplit_runtime::system::story::{Failure, LOST_WRITES, OLD_READS, Story};
+
+use super::{ReadyMade, Server, Source};
+
+/// Acknowledges what only the primary has.
+pub(super) const ONE: ReadyMade = ReadyMade {
+    name: "mongodb",
+    about: "a three-member MongoDB replica set in which the primary alone acknowledges writes (`w: 1`)",
+    gives_up: "acknowledged writes that have not reached the next primary",
+    text: include_str!("mongodb.toml"),
+    instead: &[],
+    scripts: &[("mongodb.py", include_str!("mongodb.py"))],
+    server: Server {
+        name: "MongoDB",
+        version: &["mongod", "--version"],
+        install: "`micromamba install -c conda-forge mongodb`",
+    },
+    promised: Source {
+        says: "with `w: 1` “Data can be rolled back if the primary steps down”",
+        link: "https://www.mongodb.com/docs/manual/reference/write-concern/",
+    },
+    published: Some(Source {
+        says: "a partitioned primary rolls back the writes that no other member received",
+        link: "https://www.mongodb.com/docs/manual/core/replica-set-rollbacks/",
+    }),
+    story: Story {
+        mechanism: "The members elect a primary, which acknowledges each write immediately. The secondaries copy its log asynchronously.",
+        failures: &[Failure {
+            anomalies: LOST_WRITES,
+            steps: &[
+                "[if partition] The primary is partitioned from the secondaries, and keeps acknowledging writes until \
+                 it detects the partition.",
+                "The secondaries elect a new primary, which does not have these writes.",
+                "The old primary rejoins and rolls back the writes that the new primary does not have.",
+            ],
+            remedy: "Use `w: majority`, so that a write is acknowledged only when a majority of the members has it.",
+            variant: Some("mongodb-majority"),
+            cost: "Every write needs a round trip to a majority.",
+        }],
+    },
+};
+
+/// Acknowledges what a majority has.
+pub(super) const MAJORITY: ReadyMade = ReadyMade {
+    name: "mongodb-majority",
+    about: "`mongodb` with write concern `majority` and read concern `majority`",
+    gives_up: "availability without a majority",
+    instead: &[("\"mongodb\"", "\"mongodb-majority\""), ("mongodb.py 1 local", "mongodb.py majority majority")],
+    published: None,
+    story: Story {
+        mechanism: "A write is acknowledged when a majority of the members has journaled it. Every later primary has the write.",
+        failures: &[],
+    },
+    ..ONE
+};
+
+/// The parts of the file that make it one of linearizable registers.
+const STRICT: (&str, &str) = ("promises = \"eventual\"", "");
+const REGISTERS: (&str, &str) = ("[\"set\"]", "[\"registers\"]");
+
+/// Shows what the member has that is asked.
+pub(super) const LOCAL_READS: ReadyMade = ReadyMade {
+    name: "mongodb-local-reads",
+    about: "registers in `mongodb-majority`, read from any member with read concern `local`",
+    gives_up: "read freshness: a member that has not applied a write yet returns the previous value",
+    instead: &[("\"mongodb\"", "\"mongodb-local-reads\""), ("1 local", "majority local"), STRICT, REGISTERS],
+    promised: Source {
+        says: "reads at secondaries “may return stale data”",
+        link: "https://www.mongodb.com/docs/manual/core/read-preference/",
+    },
+    published: Some(Source {
+        says: "stale reads in 2.6.7, even with `w: majority`",
+        link: "https://aphyr.com/posts/322-jepsen-mongodb-stale-reads",
+    }),
+    story: Story {
+        mechanism: "A write is acknowledged when a majority of the members has it. The member that receives a read serves it from local state.",
+        failures: &[Failure {
+            anomalies: OLD_READS,
+            steps: &[
+                "A write is acknowledged, or a read from one member returns it.",
+                "A client reads the same document from a member that has not applied the write yet.",
+                "The member responds immediately with the previous value.",
+            ],
+            remedy: "Use read concern `linearizable`. The primary then confirms its role with a majority before it responds.",
+            variant: Some("mongodb-linearizable"),
+            cost: "Every read needs a round trip to a majority.",
+        }],
+    },
+    ..ONE
+};
+
+/// Shows what the member knows that a majority has.
+pub(super) const MAJORITY_READS: ReadyMade = ReadyMade {
+    name: "mongodb-majority-reads",
+    about: "`mongodb-local-reads` with read concern `majority`: a value that was read is never rolled back, but it can be stale",
+    instead: &[("\"mongodb\"", "\"mongodb-majority-reads\""), ("1 local", "majority majority"), STRICT, REGISTERS],
+    published: None,
+    ..LOCAL_READS
+};
+
+/// Asks a majority for every read.
+pub(super) const LINEARIZABLE: ReadyMade = ReadyMade {
+    name: "mongodb-linearizable",
+    about: "`mongodb-local-reads` with read concern `linearizable`, served by the primary",
+    instead: &[("\"mongodb\"", "\"mongodb-linearizable\""), ("1 local", "majority linearizable"), STRICT, REGISTERS],
+    story: Story {
+        mechanism: "The primary serves all writes and reads, and confirms each of them with a majority.",
+        failures: &[],
+    },
+    ..MAJORITY
+};

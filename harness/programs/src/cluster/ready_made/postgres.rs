@@ -1,0 +1,131 @@
+//! The real PostgreSQL: at two of its levels of isolation, and with standbys that clients read from.
+
+use netsplit_runtime::system::story::{CYCLE, Failure, OLD_READS, Story};
+
+use super::{ReadyMade, Server, Source};
+
+const ISOLATION: &str = "https://www.postgresql.org/docs/15/transaction-iso.html";
+
+/// Keeps its transactions apart.
+pub(super) const SERIALIZABLE: ReadyMade = ReadyMade {
+    name: "postgres",
+    about: "one PostgreSQL server with serializable transactions",
+    gives_up: "transactions that cannot be serialized: they abort, and clients must retry them",
+    text: include_str!("postgres.toml"),
+    instead: &[],
+    scripts: &[],
+    server: Server {
+        name: "PostgreSQL",
+        version: &["postgres", "--version"],
+        install: "`apt-get install postgresql`, or `micromamba install -c conda-forge postgresql=VERSION`",
+    },
+    promised: Source {
+        says: "`serializable` “emulates serial transaction execution for all committed transactions”",
+        link: ISOLATION,
+    },
+    published: Some(Source {
+        says: "G2-item at `serializable` in 12.3",
+        link: "https://jepsen.io/analyses/postgresql-12.3",
+    }),
+    story: Story {
+        mechanism: "Every transaction reads from a snapshot. If concurrent transactions cannot be serialized, one of them aborts \
+                    (serializable snapshot isolation). A commit is acknowledged after it is synced to disk.",
+        failures: &[],
+    },
+};
+
+/// Shows halves of others' transactions.
+pub(super) const READ_COMMITTED: ReadyMade = ReadyMade {
+    name: "postgres-read-committed",
+    about: "`postgres` with its default isolation level, read committed",
+    gives_up: "isolation: other transactions can commit between the statements of a transaction",
+    instead: &[("\"postgres\"", "\"postgres-read-committed\""), ("'serializable'", "'read committed'")],
+    promised: Source {
+        says: "at `read committed` “two successive SELECT commands can see different data”",
+        link: ISOLATION,
+    },
+    published: Some(Source {
+        says: "at `read committed`, the default, a transaction can see only a part of another transaction",
+        link: ISOLATION,
+    }),
+    story: Story {
+        mechanism: "Every statement sees the transactions that committed before the statement began. The next statement can see more commits.",
+        failures: &[Failure {
+            anomalies: &["internal", "fractured-read", "lost-update", "incompatible-order", CYCLE],
+            steps: &[
+                "A transaction reads one list.",
+                "A second transaction appends to that list and to another list, and commits.",
+                "The first transaction reads the other list and sees the append, so it has seen only half of the second transaction.",
+            ],
+            remedy: "Set `default_transaction_isolation = 'serializable'`.",
+            variant: Some("postgres"),
+            cost: "Some transactions abort and must be retried.",
+        }],
+    },
+    ..SERIALIZABLE
+};
+
+const STANDBYS: &str = "https://www.postgresql.org/docs/15/hot-standby.html";
+
+/// Shows old values at its standbys.
+pub(super) const STANDBY: ReadyMade = ReadyMade {
+    name: "postgres-standby",
+    about: "a PostgreSQL primary with two asynchronous standbys that serve reads",
+    gives_up: "read freshness: a standby that has not applied a write yet returns the previous value",
+    text: include_str!("postgres-standby.toml"),
+    promised: Source { says: "“data on the standby is eventually consistent with the primary”", link: STANDBYS },
+    published: Some(Source { says: "a commit becomes visible on a standby after a delay", link: STANDBYS }),
+    story: Story {
+        mechanism: "The primary commits locally, and then sends its log to the standbys. A standby serves reads from the log that it has replayed.",
+        failures: &[Failure {
+            anomalies: OLD_READS,
+            steps: &[
+                "The primary commits a write and acknowledges it.",
+                "A client reads the same row from a standby that has not received the write yet.",
+                "The standby returns the previous value.",
+            ],
+            remedy: "Send reads to the primary.",
+            variant: Some("postgres-primary"),
+            cost: "The primary handles all of the load.",
+        }],
+    },
+    ..SERIALIZABLE
+};
+
+/// Shows all that is acknowledged, everywhere, and what is not yet at some nodes only.
+pub(super) const SYNCHRONOUS: ReadyMade = ReadyMade {
+    name: "postgres-synchronous",
+    about: "`postgres-standby` with commits that wait until both standbys have applied them (`remote_apply`)",
+    gives_up: "write availability while a standby is down, and consistent reads of commits that are not acknowledged yet",
+    instead: &[
+        ("\"postgres-standby\"", "\"postgres-synchronous\""),
+        ("hba_file", "synchronous_commit = remote_apply\nsynchronous_standby_names = 'ANY 2 (*)'\nhba_file"),
+    ],
+    published: None,
+    story: Story {
+        mechanism: "The primary acknowledges a commit and makes it visible when both standbys have applied it. On a standby, the commit is visible as soon as that standby applies it.",
+        failures: &[Failure {
+            anomalies: OLD_READS,
+            steps: &[
+                "One standby applies a commit and returns the new value to a client.",
+                "The other standby has not applied the commit yet, so the commit is not acknowledged.",
+                "A later read from that standby or from the primary returns the previous value.",
+            ],
+            remedy: "Send reads to the primary.",
+            variant: Some("postgres-primary"),
+            cost: "The primary handles all of the load.",
+        }],
+    },
+    ..STANDBY
+};
+
+/// Answers at its primary alone.
+pub(super) const PRIMARY: ReadyMade = ReadyMade {
+    name: "postgres-primary",
+    about: "only the primary of `postgres-standby`, which serves all reads and writes",
+    gives_up: "availability while the server is down or partitioned",
+    instead: &[("name = \"postgres-standby\"", "name = \"postgres-primary\"\nnodes = 1")],
+    published: None,
+    story: Story { mechanism: "One server commits every write and serves every read.", failures: &[] },
+    ..STANDBY
+};

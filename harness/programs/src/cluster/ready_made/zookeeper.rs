@@ -1,0 +1,87 @@
+//! The real `ZooKeeper`, with three ways to read.
+
+use netsplit_runtime::system::story::{Failure, OLD_READS, Story};
+
+use super::{ReadyMade, Server, Source};
+
+const WRITE_FIRST: &str = "Perform a write before each read, because a write needs a majority. `sync` only contacts the leader, which may have been deposed.";
+const COST: &str = "Every read needs a round trip to a majority and an fsync.";
+
+/// Shows old values.
+pub(super) const PLAIN: ReadyMade = ReadyMade {
+    name: "zookeeper",
+    about: "three ZooKeeper servers that commit writes with a majority and serve reads from local state",
+    gives_up: "read freshness: a server that has not applied a write yet returns the previous value",
+    text: include_str!("zookeeper.toml"),
+    instead: &[],
+    scripts: &[("zookeeper.py", include_str!("zookeeper.py"))],
+    server: Server {
+        name: "ZooKeeper",
+        version: &["java", "-cp", "/usr/share/java/zookeeper.jar", "org.apache.zookeeper.version.VersionInfoMain"],
+        install: "`apt-get install zookeeper default-jre-headless`",
+    },
+    promised: Source {
+        says: "reads “are not linearizable since they can return potentially stale data”",
+        link: "https://zookeeper.apache.org/doc/r3.8.0/zookeeperInternals.html#sc_consistency",
+    },
+    published: Some(Source {
+        says: "reads may be stale",
+        link: "https://zookeeper.apache.org/doc/r3.8.0/zookeeperInternals.html#sc_consistency",
+    }),
+    story: Story {
+        mechanism: "The leader orders all writes, and acknowledges a write when a majority has stored it. The server that receives a \
+                    read serves it from local state.",
+        failures: &[Failure {
+            anomalies: OLD_READS,
+            steps: &[
+                "A majority stores a write, and the write is acknowledged.",
+                "A client reads the same znode from a server that has not applied the write yet.",
+                "The server responds immediately with the previous value.",
+            ],
+            remedy: WRITE_FIRST,
+            variant: Some("zookeeper-write-first"),
+            cost: COST,
+        }],
+    },
+};
+
+/// Catches up before it answers.
+pub(super) const SYNC: ReadyMade = ReadyMade {
+    name: "zookeeper-sync",
+    about: "`zookeeper` with a `sync` before every read",
+    gives_up: "read freshness on a deposed leader that has not detected the new leader yet",
+    instead: &[("\"zookeeper\"", "\"zookeeper-sync\""), ("zookeeper.py plain", "zookeeper.py sync")],
+    published: None,
+    story: Story {
+        mechanism: "A majority commits every write. Before a read, the server catches up with the leader. The leader does not confirm \
+                    its leadership first.",
+        failures: &[Failure {
+            anomalies: OLD_READS,
+            steps: &[
+                "[if pause] The leader is paused. The other servers elect a new leader, which acknowledges a write. \
+                 [else if partition] The leader is partitioned. The other servers elect a new leader, which \
+                 acknowledges a write.",
+                "The old leader receives a `sync`, and responds without contacting a majority.",
+                "The following read returns the value from before the write.",
+            ],
+            remedy: WRITE_FIRST,
+            variant: Some("zookeeper-write-first"),
+            cost: COST,
+        }],
+    },
+    ..PLAIN
+};
+
+/// Is linearizable.
+pub(super) const AFTER_WRITE: ReadyMade = ReadyMade {
+    name: "zookeeper-write-first",
+    about: "`zookeeper` with a write to another znode before every read",
+    gives_up: "availability without a majority",
+    instead: &[("\"zookeeper\"", "\"zookeeper-write-first\""), ("zookeeper.py plain", "zookeeper.py write")],
+    published: None,
+    story: Story {
+        mechanism: "A server acknowledges a write when a majority has stored it and the server has applied all earlier writes. The next read sees those writes.",
+        failures: &[],
+    },
+    ..PLAIN
+};

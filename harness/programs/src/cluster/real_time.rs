@@ -1,0 +1,72 @@
+//! Clusters in real time: what can't be done to them, and which ports their nodes use.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use netsplit_nemesis::family::Family;
+
+use super::ClusterView;
+use super::node_program::NodeProgram;
+
+/// Returns whether a fault family needs the engine, which controls clocks and tracks unsynced writes.
+#[deny(clippy::wildcard_enum_match_arm)]
+fn needs_engine(family: Family) -> bool {
+    match family {
+        Family::PowerLoss
+        | Family::Skew
+        | Family::DiskFull
+        | Family::FailedSync
+        | Family::LyingSync
+        | Family::SlowDisk
+        | Family::BitFlip
+        | Family::Interleave => true,
+        Family::Partition
+        | Family::OneWay
+        | Family::Flapping
+        | Family::Crash
+        | Family::Amnesia
+        | Family::Pause
+        | Family::Slow
+        | Family::Loss
+        | Family::Duplication
+        | Family::Reordering
+        | Family::Corruption => false,
+    }
+}
+
+/// Why a run can't be had again.
+pub const NO_REPLAY: &str =
+    "a real-time run cannot be replayed or shrunk; see the history and the logs in its run directory";
+
+impl ClusterView<'_> {
+    /// Whether faults of this family can be done to its nodes.
+    pub(crate) fn can_have(&self, family: &str) -> bool {
+        !self.real_time || !Family::from_name(family).is_some_and(needs_engine)
+    }
+
+    /// The ports on which its nodes may reach one another: every number of their texts that can be one.
+    pub(crate) fn ports(&self, programs: &BTreeMap<String, NodeProgram>) -> BTreeSet<u16> {
+        let texts = programs.values().flat_map(|program| {
+            let NodeProgram { command, environment, files, .. } = program;
+            command.iter().chain(environment.values()).chain(files.values())
+        });
+        let numbers = texts.flat_map(|text| text.split(|c: char| !c.is_ascii_alphanumeric() && c != '.'));
+        // One digit is a number of something else.
+        let ports = numbers.filter(|number| number.len() > 1).filter_map(|number| number.parse().ok());
+        let requests = self.requests().filter_map(|request| request.port);
+        ports.chain([self.port]).chain(requests).filter(|port| *port > 0).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cluster::file::parse;
+
+    #[test]
+    fn ports_are_the_numbers_of_the_texts_and_no_addresses() {
+        let cluster = parse("command = \"serve --raft {address}:7000 --id 3\"\nport = 8080\n[registers]\nread = { get = \"/\" }\nwrite = { put = \"/\" }")
+            .expect("the config is valid");
+        let nodes = cluster.node_names(2);
+        assert_eq!(ClusterView(&cluster).ports(&cluster.programs(&nodes, 0)), BTreeSet::from([7000, 8080]));
+    }
+}

@@ -1,0 +1,63 @@
+//! The `counter` workload: clients increment and read counters.
+
+use std::sync::Arc;
+
+use netsplit_checker::Value;
+use netsplit_runtime::net::call::CallError;
+use netsplit_workloads::load::Keys;
+use netsplit_workloads::{Invocation, Op, Workload, objects};
+use serde_json::Value as Json;
+
+use super::{Counter, Definition, RequestTable, TableField, its_own, unknown};
+use crate::cluster::ask::{About, Asker};
+use crate::cluster::outcome::Intent;
+use crate::cluster::request::Request;
+use crate::cluster::request_checks::{validate_key_placeholder, validate_value_placeholder};
+use crate::cluster::values::count;
+
+/// The `counter` workload.
+pub(super) static COUNTER: Definition = Definition {
+    workload: Workload { name: "counter", ..objects::counter(its_own) },
+    keys: Some((Keys::OF_OPERATIONS, objects::increments_on)),
+    decode,
+    table: Some(TableField {
+        get: |cluster| Some(cluster.counter.as_ref()?),
+        get_mut: |cluster| Some(cluster.counter.as_mut()?),
+    }),
+};
+
+impl RequestTable for Counter {
+    fn requests(&self) -> Vec<&Request> {
+        vec![&self.read, &self.increment]
+    }
+
+    fn requests_mut(&mut self) -> Vec<(&'static str, Intent, &mut Request)> {
+        vec![("read", Intent::Read, &mut self.read), ("increment", Intent::Write, &mut self.increment)]
+    }
+
+    fn validate_request(&self, request: &Request, _: Intent) -> Result<(), String> {
+        validate_value_placeholder(request, false)?;
+        validate_key_placeholder(request, self)
+    }
+
+    fn invoke<'a>(&'a self, asker: &'a mut Asker, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
+        Box::pin(async move {
+            match op.f.as_str() {
+                "increment" => {
+                    asker.send(node, (&self.increment, Intent::Write, About::of(op))).await.map(|_| Value::Nil)
+                }
+                "read" => count(asker.read(node, &self.read, About::of(op)).await?),
+                _ => Err(unknown(op)),
+            }
+        })
+    }
+
+    fn boxed(&self) -> Box<dyn RequestTable> {
+        Box::new(self.clone())
+    }
+}
+
+/// Converts a client program's result to the value in the history.
+fn decode(op: &Op, value: Option<Json>) -> Result<Value, CallError> {
+    if op.f == "read" { count(value) } else { Ok(Value::Nil) }
+}

@@ -1,0 +1,237 @@
+//! The workloads for real programs.
+//!
+//! Each workload has a [`Definition`] in a file of this directory and one entry in the table below. All other code
+//! reaches a workload through its definition. See "Add a workload" in `docs/extending.md`.
+
+mod counter;
+mod lists;
+mod lock;
+mod queue;
+mod registers;
+mod set;
+mod transactions;
+
+use std::future::ready;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::FutureExt;
+use netsplit_checker::Value;
+pub use netsplit_core::cluster::clients::{Counter, Does, Lists, Registers, Set, Transactions};
+use netsplit_runtime::net::Net;
+use netsplit_runtime::net::call::CallError;
+use netsplit_workloads::load::Keys;
+use netsplit_workloads::{Client, Invocation, Op, Script, Shape, Workload};
+use rand_chacha::ChaCha8Rng;
+use serde_json::Value as Json;
+
+use super::ask::Asker;
+use super::lines::ClientProgram;
+use super::outcome::Intent;
+use super::request::Request;
+use super::{ClusterView, ProgramCluster};
+
+/// Declares the definition of each [`Does`] and the list of all definitions, so that the two cannot disagree.
+macro_rules! workloads {
+    ($($variant:ident => $definition:path,)*) => {
+        /// Returns the definition of a workload.
+        fn definition_of(does: Does) -> &'static Definition {
+            match does {
+                $(Does::$variant => &$definition,)*
+            }
+        }
+
+        /// Every workload. If a config has several request tables, the first one in this order is the default.
+        static DEFINITIONS: &[&Definition] = &[$(&$definition,)*];
+    };
+}
+
+workloads! {
+    Registers => registers::PLAIN_REGISTERS,
+    CasRegisters => registers::CAS_REGISTERS,
+    Set => set::SET,
+    Counter => counter::COUNTER,
+    Lists => lists::LISTS_OF_NUMBERS,
+    Transactions => transactions::TRANSACTIONS,
+    Lock => lock::LOCK,
+    Queue => queue::QUEUE,
+    ExactlyOnceQueue => queue::EXACTLY_ONCE_QUEUE,
+}
+
+/// Generates the clients' scripts for a given choice of keys.
+pub(super) type Generate = fn(&mut ChaCha8Rng, &Shape, Keys) -> Vec<Script>;
+
+/// Everything that netsplit needs to run one workload against real programs.
+pub(super) struct Definition {
+    /// The name, the operations and the checkers. The name is also the name of the request table, if there is one.
+    pub(super) workload: Workload,
+    /// The keys of seed 0 and the generator that uses them. `None` if seeds do not vary the keys.
+    pub(super) keys: Option<(Keys, Generate)>,
+    /// Converts the `value` of a client program's `ok` response to the value in the history. A missing or null
+    /// `value` is passed as `None`.
+    pub(super) decode: fn(&Op, Option<Json>) -> Result<Value, CallError>,
+    /// The location of the request table in the config. `None` if only a client program can run the workload.
+    table: Option<TableField>,
+}
+
+/// Accessors for the field of [`ProgramCluster`] that holds a workload's request table.
+struct TableField {
+    get: fn(&ProgramCluster) -> Option<&dyn RequestTable>,
+    get_mut: fn(&mut ProgramCluster) -> Option<&mut dyn RequestTable>,
+}
+
+/// A table of the config file, such as `[counter]`, that maps a workload's operations to requests.
+pub(super) trait RequestTable {
+    /// Returns all requests of the table.
+    fn requests(&self) -> Vec<&Request>;
+
+    /// Returns all requests of the table, each with its TOML key and its intent.
+    fn requests_mut(&mut self) -> Vec<(&'static str, Intent, &mut Request)>;
+
+    /// Checks that the table can run at all. Unlike [`RequestTable::validate_request`], this also applies to capsules.
+    fn validate(&self) -> Result<(), String> {
+        Ok(())
+    }
+
+    /// Checks one of the table's requests for mistakes, such as a placeholder that would have no value.
+    fn validate_request(&self, request: &Request, intent: Intent) -> Result<(), String>;
+
+    /// Performs one operation by sending requests, starting at `node`.
+    fn invoke<'a>(&'a self, asker: &'a mut Asker, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a>;
+
+    /// Returns a copy of the table for a client to own.
+    fn boxed(&self) -> Box<dyn RequestTable>;
+}
+
+impl Definition {
+    /// Looks up a workload by name. An unknown name is an error.
+    ///
+    /// The two register workloads share a name and decode responses in the same way. Use
+    /// [`ClusterView::definition`] to distinguish them.
+    pub(super) fn named(name: &str) -> Result<&'static Definition, String> {
+        let definition = DEFINITIONS.iter().copied().find(|definition| definition.workload.name == name);
+        definition.ok_or_else(|| format!("`{name}` is not a workload for real programs"))
+    }
+
+    /// Returns this workload's request table, if the config has one.
+    fn table_in<'c>(&self, cluster: &'c ProgramCluster) -> Option<&'c dyn RequestTable> {
+        (self.table.as_ref()?.get)(cluster)
+    }
+}
+
+/// The client of such a workload where no cluster says by which requests it asks: see [`ClusterView::client`].
+struct WithoutRequests;
+
+impl Client for WithoutRequests {
+    fn invoke<'a>(&'a mut self, _: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
+        ready(Err(CallError::NotSent(format!("no cluster says which request does `{}`", op.f)))).boxed_local()
+    }
+}
+
+fn its_own(_: Net, _: Duration) -> Box<dyn Client> {
+    Box::new(WithoutRequests)
+}
+
+fn unknown(op: &Op) -> CallError {
+    CallError::NotSent(format!("the cluster's file has no `{}` for this workload", op.f))
+}
+
+/// Calls `visit` with each request table of the config and the name of its workload.
+pub(super) fn visit_request_tables(
+    cluster: &mut ProgramCluster,
+    mut visit: impl FnMut(&'static str, &mut dyn RequestTable),
+) {
+    for definition in DEFINITIONS {
+        if let Some(table) = definition.table.as_ref().and_then(|field| (field.get_mut)(cluster)) {
+            visit(definition.workload.name, table);
+        }
+    }
+}
+
+impl ClusterView<'_> {
+    /// Returns the request tables of the config, each with the name of its workload.
+    pub(super) fn request_tables(&self) -> impl Iterator<Item = (&'static str, &dyn RequestTable)> {
+        DEFINITIONS.iter().filter_map(|definition| Some((definition.workload.name, definition.table_in(self)?)))
+    }
+
+    /// Returns the request table of a workload, or `None` if the config has no table with this name.
+    pub(super) fn request_table(&self, workload: &str) -> Option<&dyn RequestTable> {
+        self.request_tables().find_map(|(name, table)| (name == workload).then_some(table))
+    }
+
+    /// All that clients send.
+    pub(super) fn requests(&self) -> impl Iterator<Item = &Request> {
+        let tables = self.workloads().into_iter().filter_map(|workload| self.request_table(workload.name));
+        let of_workloads = tables.flat_map(RequestTable::requests);
+        of_workloads.chain(&self.ready).chain(self.discover.iter().map(|discover| &discover.ask))
+    }
+
+    /// What its clients can do, in the order in which it is chosen.
+    pub(crate) fn workloads(&self) -> Vec<&'static Workload> {
+        if let Some(maelstrom) = &self.maelstrom {
+            return vec![crate::maelstrom::workloads::of(maelstrom.workload)];
+        }
+        self.definitions().map(|definition| &definition.workload).collect()
+    }
+
+    /// Returns the definition of a workload, or `None` if the config does not enable a workload with this name.
+    pub(super) fn definition(&self, workload: &str) -> Option<&'static Definition> {
+        self.definitions().find(|definition| definition.workload.name == workload)
+    }
+
+    /// Returns the workloads of the client program, followed by the workloads that have a request table.
+    fn definitions(&self) -> impl Iterator<Item = &'static Definition> {
+        let by_program = self.client.iter().flat_map(|client| &client.does).map(|does| definition_of(*does));
+        by_program.chain(DEFINITIONS.iter().copied().filter(|definition| definition.table_in(self).is_some()))
+    }
+}
+
+/// Whether it is the client of this workload.
+pub(crate) fn serves(client: &ClientProgram, workload: &Workload) -> bool {
+    client.does.iter().any(|does| definition_of(*does).workload.name == workload.name)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cluster::file::parse;
+
+    const ALL_TABLES: &str = "command = 'a'
+        transactions = { append.sql = 'INSERT {key} {value}', read.sql = 'SELECT {key}' }
+        lists = { append.put = '/{key}/{value}', read.get = '/{key}' }
+        counter = { increment.put = '/{key}', read.get = '/{key}' }
+        set = { add.put = '/{value}', read.get = '/' }
+        client = { command = 'a', does = ['queue', 'lock'] }
+        registers = { read.get = '/{key}', write.put = '/{key}/{value}' }";
+
+    #[test]
+    fn client_program_workloads_come_before_request_tables() {
+        let names: Vec<&str> = parse(ALL_TABLES).unwrap().workloads().iter().map(|workload| workload.name).collect();
+        assert_eq!(names, ["queue", "lock", "registers", "set", "counter", "lists", "transactions"]);
+    }
+
+    #[test]
+    fn shared_and_mutable_accessors_find_the_same_requests() {
+        let with_cas = ALL_TABLES.replace("registers = {", "registers = { cas.put = '/{key}/{old}/{value}',");
+        for config in [ALL_TABLES, &with_cas] {
+            let mut cluster = parse(config).unwrap();
+            let mut visited = Vec::new();
+            visit_request_tables(&mut cluster, |name, table| {
+                visited.extend(table.requests_mut().into_iter().map(|(_, _, request)| (name, request.clone())));
+            });
+            let view = ClusterView(&cluster);
+            let tables = view.request_tables();
+            let listed =
+                tables.flat_map(|(name, table)| table.requests().into_iter().map(move |it| (name, it.clone())));
+            assert_eq!(listed.collect::<Vec<_>>(), visited);
+        }
+    }
+
+    #[test]
+    fn an_unknown_name_does_not_fall_back_to_another_workload() {
+        let cluster = parse(ALL_TABLES).unwrap();
+        let cluster = ClusterView(&cluster);
+        assert!(cluster.definition("bank").is_none() && cluster.request_table("bank").is_none());
+        assert!(Definition::named("bank").is_err());
+    }
+}

@@ -1,0 +1,26 @@
+//! The queue workloads: client programs enqueue and dequeue numbers, and drain the queues at the end of the run.
+
+use netsplit_checker::Value;
+use netsplit_runtime::net::call::CallError;
+use netsplit_workloads::{Op, queue};
+use serde_json::Value as Json;
+
+use super::{Definition, its_own};
+use crate::cluster::values::{elements, history_value, register};
+
+/// Queues that deliver each number at least once.
+pub(super) static QUEUE: Definition =
+    Definition { workload: queue::at_least_once(its_own), keys: None, decode, table: None };
+
+/// Queues that deliver each number exactly once.
+pub(super) static EXACTLY_ONCE_QUEUE: Definition =
+    Definition { workload: queue::exactly_once(its_own), keys: None, decode, table: None };
+
+/// Converts a client program's result to the value in the history.
+fn decode(op: &Op, value: Option<Json>) -> Result<Value, CallError> {
+    match op.f.as_str() {
+        "dequeue" => register(value),
+        "drain" => Ok(Value::list(elements(value)?.iter().map(history_value))),
+        _ => Ok(op.value()),
+    }
+}

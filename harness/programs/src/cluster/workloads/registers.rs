@@ -1,0 +1,78 @@
+//! The `registers` workload: clients read and write keys, and optionally use compare-and-set.
+
+use std::sync::Arc;
+
+use netsplit_checker::Value;
+use netsplit_runtime::net::call::CallError;
+use netsplit_workloads::load::Keys;
+use netsplit_workloads::read_write::{self, read_write};
+use netsplit_workloads::{Invocation, Op, Workload, objects};
+use serde_json::Value as Json;
+
+use super::{Definition, Registers, RequestTable, TableField, its_own, unknown};
+use crate::cluster::ask::{About, Asker};
+use crate::cluster::outcome::Intent;
+use crate::cluster::request::Request;
+use crate::cluster::request_checks::{validate_key_placeholder, validate_value_placeholder};
+use crate::cluster::values::register;
+
+/// Registers without compare-and-set.
+pub(super) static PLAIN_REGISTERS: Definition = Definition {
+    workload: Workload { name: "registers", ..read_write(its_own) },
+    keys: Some((Keys::OF_OPERATIONS, read_write::on)),
+    decode,
+    table: Some(TableField {
+        get: |cluster| Some(cluster.registers.as_ref().filter(|registers| registers.cas.is_none())?),
+        get_mut: |cluster| Some(cluster.registers.as_mut().filter(|registers| registers.cas.is_none())?),
+    }),
+};
+
+/// Registers with compare-and-set.
+pub(super) static CAS_REGISTERS: Definition = Definition {
+    workload: Workload { name: "registers", ..objects::registers_with_cas(its_own) },
+    keys: Some((Keys::OF_OPERATIONS, objects::cas_on)),
+    decode,
+    table: Some(TableField {
+        get: |cluster| Some(cluster.registers.as_ref().filter(|registers| registers.cas.is_some())?),
+        get_mut: |cluster| Some(cluster.registers.as_mut().filter(|registers| registers.cas.is_some())?),
+    }),
+};
+
+impl RequestTable for Registers {
+    fn requests(&self) -> Vec<&Request> {
+        [&self.read, &self.write].into_iter().chain(&self.cas).collect()
+    }
+
+    fn requests_mut(&mut self) -> Vec<(&'static str, Intent, &mut Request)> {
+        let mut requests = vec![("read", Intent::Read, &mut self.read), ("write", Intent::Write, &mut self.write)];
+        requests.extend(self.cas.as_mut().map(|cas| ("cas", Intent::Cas, cas)));
+        requests
+    }
+
+    fn validate_request(&self, request: &Request, intent: Intent) -> Result<(), String> {
+        validate_value_placeholder(request, matches!(intent, Intent::Write | Intent::Cas))?;
+        validate_key_placeholder(request, self)
+    }
+
+    fn invoke<'a>(&'a self, asker: &'a mut Asker, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
+        Box::pin(async move {
+            let about = About::of(op);
+            let (request, intent) = match (op.f.as_str(), &self.cas) {
+                ("read", _) => return register(asker.read(node, &self.read, about).await?),
+                ("write", _) => (&self.write, Intent::Write),
+                ("cas", Some(cas)) => (cas, Intent::Cas),
+                _ => return Err(unknown(op)),
+            };
+            asker.send(node, (request, intent, about)).await.map(|_| op.value())
+        })
+    }
+
+    fn boxed(&self) -> Box<dyn RequestTable> {
+        Box::new(self.clone())
+    }
+}
+
+/// Converts a client program's result to the value in the history.
+fn decode(op: &Op, value: Option<Json>) -> Result<Value, CallError> {
+    if op.f == "read" { register(value) } else { Ok(op.value()) }
+}

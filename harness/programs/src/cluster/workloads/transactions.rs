@@ -1,0 +1,87 @@
+//! The `transactions` workload: each operation is a SQL transaction that appends to lists and reads lists.
+
+use std::sync::Arc;
+
+use netsplit_workloads::append::{self, APPEND};
+use netsplit_workloads::load::Keys;
+use netsplit_workloads::{Invocation, Op, Workload};
+
+use super::lists::{Step, decode_steps};
+use super::{Definition, RequestTable, TableField, Transactions, its_own, unknown};
+use crate::cluster::ask::Asker;
+use crate::cluster::outcome::Intent;
+use crate::cluster::protocol::statements::verbs;
+use crate::cluster::request::Request;
+use crate::cluster::request_checks::{reject, validate_key_placeholder, validate_value_placeholder};
+
+/// The `transactions` workload.
+pub(super) static TRANSACTIONS: Definition = Definition {
+    workload: Workload {
+        name: "transactions",
+        about: "transactions that append to lists and read them: isolation as Adya defines it",
+        client: its_own,
+        ..APPEND
+    },
+    keys: Some((Keys::OF_TRANSACTIONS, append::on)),
+    decode: decode_steps,
+    table: Some(TableField {
+        get: |cluster| Some(cluster.transactions.as_ref()?),
+        get_mut: |cluster| Some(cluster.transactions.as_mut()?),
+    }),
+};
+
+impl RequestTable for Transactions {
+    fn requests(&self) -> Vec<&Request> {
+        vec![&self.read, &self.append]
+    }
+
+    fn requests_mut(&mut self) -> Vec<(&'static str, Intent, &mut Request)> {
+        vec![("read", Intent::ReadList, &mut self.read), ("append", Intent::Write, &mut self.append)]
+    }
+
+    fn validate(&self) -> Result<(), String> {
+        let dialect = |step: &Request| step.statement().map(|(dialect, _)| dialect);
+        let example = "append = { sql = \"UPDATE …\" }";
+        reject(
+            dialect(&self.read).is_none() || dialect(&self.read) != dialect(&self.append),
+            &format!("`[transactions]` needs two `sql` requests or two `mysql` requests, such as {example}"),
+        )
+    }
+
+    fn validate_request(&self, request: &Request, intent: Intent) -> Result<(), String> {
+        validate_value_placeholder(request, intent == Intent::Write)?;
+        validate_key_placeholder(request, self)?;
+        let Some((_, statement)) = request.statement() else { return Ok(()) };
+        let options = request.options();
+        reject(
+            verbs(statement.as_str()).iter().any(|verb| ["START", "COMMIT", "ROLLBACK"].contains(&verb.as_str())),
+            "netsplit begins and commits each transaction itself; write only the statements of one step",
+        )?;
+        reject(
+            !options.ok_texts.is_empty() || !options.more_none.is_empty(),
+            "`ok` and `none` have no effect in a transaction, because an error aborts it",
+        )?;
+        reject(
+            self.requests()
+                .iter()
+                .any(|sibling| sibling.port != request.port || sibling.options().login != options.login),
+            "a transaction uses one connection; give both requests the same `port`, `user`, `password` and `database`",
+        )
+    }
+
+    fn invoke<'a>(&'a self, asker: &'a mut Asker, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
+        Box::pin(async move {
+            let steps: Vec<Step<'_>> =
+                op.args.iter().map(Step::of).collect::<Option<_>>().ok_or_else(|| unknown(op))?;
+            let requests: Vec<_> = steps.iter().map(|step| step.request(&self.append, &self.read)).collect();
+            let answers = asker.transact(node, &requests).await?;
+            let shown =
+                steps.iter().zip(answers).map(|(step, answer)| step.shown(Some(answer).filter(|it| !it.is_null())));
+            Ok(Op::new(&op.f, shown.collect::<Result<Vec<_>, _>>()?).value())
+        })
+    }
+
+    fn boxed(&self) -> Box<dyn RequestTable> {
+        Box::new(self.clone())
+    }
+}

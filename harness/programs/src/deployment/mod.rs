@@ -1,0 +1,90 @@
+//! Connects this crate to the core by implementing [`ProgramSupport`] and [`Deployment`].
+//!
+//! | Module | Nodes |
+//! |---|---|
+//! | `programs` | Linux programs that a config file describes |
+//! | `maelstrom` | Programs that implement the Maelstrom protocol |
+//!
+//! To add a kind of node, add a file here and a match arm in `deploy`.
+
+mod maelstrom;
+mod programs;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use netsplit_core::cluster::plugin::{LineProtocol, NumberReader, ProgramPlugin, ProgramSupport};
+use netsplit_core::deployment::{Deployment, ProgramDeployments};
+use netsplit_runtime::net::Net;
+use netsplit_runtime::system::System;
+use netsplit_workloads::Workload;
+
+use crate::cluster::node_program::NodeProgram;
+use crate::cluster::ready_made::READY_MADE;
+use crate::cluster::request::Request;
+use crate::cluster::{self, ClusterView, ProgramCluster, Programs, lines};
+use maelstrom::Speaking;
+use programs::Described;
+
+inventory::submit! {
+    ProgramPlugin {
+        support: &Support,
+        servers: READY_MADE,
+        lines: LineProtocol { request: lines::question, response: lines::answer, responder: lines::answerer },
+    }
+}
+
+inventory::submit! { ProgramDeployments(deploy) }
+
+/// Returns the deployment that runs a config.
+fn deploy(cluster: &ProgramCluster) -> Box<dyn Deployment + '_> {
+    match &cluster.maelstrom {
+        None => Box::new(Described(ClusterView(cluster))),
+        Some(options) => Box::new(Speaking { cluster, options }),
+    }
+}
+
+/// This crate's implementation of [`ProgramSupport`].
+struct Support;
+
+impl ProgramSupport for Support {
+    fn parse(&self, text: &str) -> Result<ProgramCluster, (usize, String)> {
+        cluster::parse(text)
+    }
+
+    fn system(&self, cluster: &ProgramCluster) -> &'static System {
+        ClusterView(cluster).system()
+    }
+
+    fn workloads(&self, cluster: &ProgramCluster) -> Vec<&'static Workload> {
+        ClusterView(cluster).workloads()
+    }
+
+    fn node_programs(&self, cluster: &ProgramCluster, nodes: &[String], seed: u64) -> BTreeMap<String, NodeProgram> {
+        ClusterView(cluster).programs(nodes, seed)
+    }
+
+    fn identity(&self, cluster: &ProgramCluster) -> Programs {
+        ClusterView(cluster).identity()
+    }
+
+    fn allow(&self, cluster: &ProgramCluster) {
+        ClusterView(cluster).allow();
+    }
+
+    fn remember(&self, cluster: &ProgramCluster) {
+        ClusterView(cluster).remember();
+    }
+
+    fn number_reader(
+        &self,
+        cluster: &ProgramCluster,
+        net: &Net,
+        node: Arc<str>,
+        request: Request,
+        deadline: Duration,
+    ) -> Box<dyn NumberReader> {
+        Box::new(ClusterView(cluster).number_reader(net, node, request, deadline))
+    }
+}

@@ -1,0 +1,28 @@
+//! Support for testing real programs: config files, protocol clients, built-in servers and Maelstrom nodes.
+//!
+//! This crate is internal. Depend on `netsplit` or `netsplit-testing`, which re-export the supported API.
+//!
+//! | Module | Purpose |
+//! |---|---|
+//! | [`cluster`] | Parses config files, implements their clients and lists the built-in servers. |
+//! | [`maelstrom`] | Implements the Maelstrom protocol, services and workloads. |
+//! | `deployment` | Implements the interfaces of [`netsplit_core::cluster::plugin`] and [`netsplit_core::deployment`]. |
+
+pub mod cluster;
+mod deployment;
+#[cfg(test)]
+#[path = "../../core/src/fuzz.rs"]
+mod fuzz;
+pub mod maelstrom;
+#[cfg(test)]
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+mod tests;
+
+use netsplit_core::{builtin, dialogue, program_output, recording, unknown, untrusted};
+#[cfg(test)]
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+use netsplit_core::{capsule, judge, pipeline, simulate};
+#[cfg(test)]
+use netsplit_core::{plan, registry};
+#[cfg(test)]
+use netsplit_systems as _;

@@ -1,0 +1,179 @@
+//! The workloads under their names in Maelstrom. A client asks one node, as there, and all written numbers are new.
+
+use std::time::Duration;
+
+use clap::ValueEnum;
+use netsplit_checker::Checker;
+use netsplit_runtime::net::Net;
+use netsplit_workloads::objects::registers_with_cas;
+use netsplit_workloads::op::{deal, keys};
+use netsplit_workloads::{Client, Op, Promise, Script, Shape, Workload};
+use rand::Rng;
+use rand::seq::IndexedRandom;
+use rand_chacha::ChaCha8Rng;
+use serde_json::json;
+
+use super::options::Kind;
+use super::{Maelstrom, kafka, transactions};
+use crate::recording::error_kinds::ErrorKinds;
+
+/// Numbers that are written begin here, so that a message about one is known by it.
+pub(super) const FIRST: i64 = 1000;
+
+fn read() -> Op {
+    Op::new("read", [] as [i64; 0])
+}
+
+/// The kind of this number.
+fn kind<const KIND: usize>() -> Kind {
+    Kind::value_variants()[KIND]
+}
+
+/// What clients do where nobody chose other options.
+fn usual_scripts<const KIND: usize>(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
+    scripts(&Maelstrom::new(kind::<KIND>()), rng, shape)
+}
+
+#[expect(clippy::needless_pass_by_value, reason = "a workload's client takes its network")]
+fn usual_client<const KIND: usize>(net: Net, deadline: Duration) -> Box<dyn Client> {
+    super::client::client(&Maelstrom::new(kind::<KIND>()), &net, deadline)
+}
+
+fn usual_checkers<const KIND: usize>(promise: Promise) -> Vec<Box<dyn Checker>> {
+    super::checkers::checkers(&Maelstrom::new(kind::<KIND>()), promise, &ErrorKinds::new())
+}
+
+/// A workload whose clients ask for nothing before the main phase or after it.
+const fn plain<const KIND: usize>(name: &'static str, about: &'static str) -> Workload {
+    Workload {
+        name,
+        about,
+        needs: &[],
+        generate: usual_scripts::<KIND>,
+        setup: |_| Vec::new(),
+        finale: |_| Vec::new(),
+        client: usual_client::<KIND>,
+        checkers: usual_checkers::<KIND>,
+        pure: |op| op.f == "read",
+    }
+}
+
+const ECHO: Workload = plain::<{ Kind::Echo as usize }>("echo", "each response must repeat the value in the request");
+
+const UNIQUE_IDS: Workload =
+    plain::<{ Kind::UniqueIds as usize }>("unique-ids", "generated IDs must be unique across all nodes");
+
+const BROADCAST: Workload = Workload {
+    finale: |_| vec![read()],
+    ..plain::<{ Kind::Broadcast as usize }>("broadcast", "every broadcast message must eventually reach every node")
+};
+
+const G_SET: Workload = Workload {
+    finale: BROADCAST.finale,
+    ..plain::<{ Kind::GSet as usize }>("g-set", "every element added to a set must eventually appear on every node")
+};
+
+const G_COUNTER: Workload = Workload {
+    finale: BROADCAST.finale,
+    ..plain::<{ Kind::GCounter as usize }>(
+        "g-counter",
+        "a grow-only counter; every node must eventually return the sum of all increments",
+    )
+};
+
+const PN_COUNTER: Workload = Workload {
+    finale: BROADCAST.finale,
+    ..plain::<{ Kind::PnCounter as usize }>(
+        "pn-counter",
+        "a counter with increments and decrements; every node must eventually return their sum",
+    )
+};
+
+const LIN_KV: Workload = Workload {
+    name: "lin-kv",
+    about: "reads, writes and compare-and-set operations; each key must be linearizable",
+    needs: &[],
+    // One read shows whether a node is back.
+    finale: |scripts| keys(scripts).last().map(|key| Op::on(key, "read", &[])).into_iter().collect(),
+    ..registers_with_cas(usual_client::<{ Kind::LinKv as usize }>)
+};
+
+const LIST_APPEND: Workload = Workload {
+    pure: transactions::only_reads,
+    ..plain::<{ Kind::TxnListAppend as usize }>(
+        "txn-list-append",
+        "transactions that read lists and append to them, checked for isolation anomalies",
+    )
+};
+
+const RW_REGISTER: Workload = Workload {
+    pure: transactions::only_reads,
+    ..plain::<{ Kind::TxnRwRegister as usize }>(
+        "txn-rw-register",
+        "transactions that read and write registers, checked for isolation anomalies",
+    )
+};
+
+const KAFKA: Workload = Workload {
+    finale: kafka::finale,
+    pure: |op| op.f != "send",
+    ..plain::<{ Kind::Kafka as usize }>(
+        "kafka",
+        "clients append messages to logs and poll the logs; no message may be lost, duplicated or skipped",
+    )
+};
+
+/// The workload of a kind.
+pub(crate) fn of(kind: Kind) -> &'static Workload {
+    match kind {
+        Kind::Echo => &ECHO,
+        Kind::UniqueIds => &UNIQUE_IDS,
+        Kind::Broadcast => &BROADCAST,
+        Kind::GSet => &G_SET,
+        Kind::GCounter => &G_COUNTER,
+        Kind::PnCounter => &PN_COUNTER,
+        Kind::LinKv => &LIN_KV,
+        Kind::TxnListAppend => &LIST_APPEND,
+        Kind::TxnRwRegister => &RW_REGISTER,
+        Kind::Kafka => &KAFKA,
+    }
+}
+
+/// What each client does. It asks the node of its own number, as in Maelstrom.
+pub(crate) fn scripts(options: &Maelstrom, rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
+    let mut last = FIRST;
+    let mut new = move || {
+        last += 1;
+        last
+    };
+    let mut scripts = match options.workload {
+        Kind::Echo => deal(rng, shape, |_| Op::new("echo", [format!("Please echo {}", new())])),
+        Kind::UniqueIds => deal(rng, shape, |_| Op::new("generate", [] as [i64; 0])),
+        Kind::Broadcast => deal(rng, shape, |rng| if rng.random() { Op::new("broadcast", [new()]) } else { read() }),
+        Kind::GSet => deal(rng, shape, |rng| if rng.random() { Op::new("add", [new()]) } else { read() }),
+        Kind::GCounter => amounts(rng, shape, &[1, 2, 3, 4]),
+        Kind::PnCounter => amounts(rng, shape, &[-4, -3, -2, -1, 1, 2, 3, 4]),
+        Kind::LinKv => (LIN_KV.generate)(rng, shape),
+        Kind::TxnListAppend => transactions::scripts(options, rng, shape, "append"),
+        Kind::TxnRwRegister => transactions::scripts(options, rng, shape, "w"),
+        Kind::Kafka => kafka::scripts(options, rng, shape),
+    };
+    for (client, script) in scripts.iter_mut().enumerate() {
+        let node = &shape.nodes[client % shape.nodes.len()];
+        for planned in script {
+            planned.node.clone_from(node);
+            if options.workload == Kind::LinKv {
+                planned
+                    .op
+                    .args
+                    .iter_mut()
+                    .for_each(|number| *number = json!(number.as_i64().unwrap_or_default() + FIRST));
+            }
+        }
+    }
+    scripts
+}
+
+fn amounts(rng: &mut ChaCha8Rng, shape: &Shape, amounts: &[i64]) -> Vec<Script> {
+    deal(rng, shape, |rng| if rng.random() { Op::new("add", amounts.choose(rng).copied()) } else { read() })
+}

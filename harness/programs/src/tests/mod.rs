@@ -1,0 +1,91 @@
+//! Claims about nodes that are real programs. Where tracing is forbidden or a program is missing, they skip with a word.
+
+mod connections;
+mod faults;
+mod links;
+mod monotonic;
+mod redis;
+
+use std::path::Path;
+use std::time::Duration;
+
+use netsplit_nemesis::{Fault, Schedule, Step};
+use netsplit_processes::{Bounds, Engine, Error, Machine, Program};
+use serde_json::{Value as Json, json};
+
+use crate::cluster::ProgramCluster;
+use crate::plan::case::Case;
+use crate::plan::{Config, Plan};
+use crate::registry::Registry;
+use crate::simulate::{NoRun, Recording, log, run};
+
+/// Whether this program is here, and may be traced.
+pub(crate) fn can_run(program: &str) -> bool {
+    let folder = tempfile::tempdir().unwrap();
+    let mut engine = match Engine::new(1, folder.path(), Bounds::default()) {
+        Ok(engine) => engine,
+        Err(error) => {
+            println!("skipped: {error}");
+            return false;
+        }
+    };
+    let node = engine.add_node(Machine { name: "n1".into(), address: [10, 0, 0, 1].into() }).unwrap();
+    let missing = !Path::new(program).exists();
+    match engine.start(node, &Program::new("/bin/true")) {
+        _ if missing => println!("skipped: there is no `{program}` here"),
+        Err(error @ Error::TracingForbidden(_)) => println!("skipped: {error}"),
+        other => {
+            other.unwrap();
+            return true;
+        }
+    }
+    false
+}
+
+/// A case of three nodes as a cluster file describes them, with clients for so long. Its main phase begins at once if the
+/// description has no `start`.
+fn case(seconds: u64, schedule: Schedule, described: &Json) -> Case {
+    let mut description = json!({
+        "name": "store",
+        "start": "0s",
+        "registers": { "read": { "get": "/{key}" }, "write": { "put": "/{key}", "body": "{value}" } },
+    });
+    let fields = description.as_object_mut().unwrap();
+    fields.extend(described.as_object().unwrap().clone());
+    let mut cluster: ProgramCluster = serde_json::from_value(description).unwrap();
+    cluster.file = Some(concat!(env!("CARGO_MANIFEST_DIR"), "/src/tests/mod.rs").into());
+    cluster.allow();
+    let registry = Registry::builtin().with_cluster(&cluster);
+    let chosen = Config::first_of(&registry).unwrap();
+    let time_limit = Duration::from_secs(seconds);
+    let config = Config { nemesis: "none".into(), clients: 3, rate: 30, time_limit, ..chosen };
+    let drawn = Case::draw(7, &config, &registry).unwrap();
+    drawn.with(Plan { schedule, ..drawn.plan.clone() }).unwrap()
+}
+
+/// Three nodes that serve registers.
+fn store(seconds: u64, schedule: Schedule) -> Case {
+    case(seconds, schedule, &json!({ "command": SERVES }))
+}
+
+/// The command of a node that serves registers.
+const SERVES: [&str; 4] = [PYTHON, "{here}/store.py", "{n1}", "{name}"];
+
+pub(crate) const PYTHON: &str = "/usr/bin/python3";
+
+/// What the nodes logged, each line after its host.
+fn said(recording: &Recording) -> String {
+    let lines: Vec<String> = log::lines(&recording.log).map(|line| format!("{}: {}\n", line.host, line.text)).collect();
+    lines.concat()
+}
+
+/// A fault for a time.
+fn step(id: u32, at_ms: u64, lasts_ms: u64, fault: Fault) -> Step {
+    Step { id, at_ms, lasts_ms, mid_sync: false, fault }
+}
+
+/// A case of one node of three that does something else than to serve registers, and what is left of its run.
+fn odd_one(code: &str) -> Result<Recording, NoRun> {
+    let nodes = json!({ "n2": { "command": [PYTHON, "-c", code] } });
+    run(&case(3, Vec::new(), &json!({ "command": SERVES, "node": nodes })))
+}

@@ -1,0 +1,185 @@
+//! The title and description of a violation, in the workload's own terms.
+//!
+//! Checkers provide both through a typed [`Finding`]. For evidence without a finding, the title comes from the anomaly's
+//! stable name and the description is the checker's summary.
+
+use netsplit_checker::finding::{Context, Finding};
+use netsplit_checker::{Evidence, Operation};
+
+use super::story::Story;
+use super::words;
+use crate::judge::{invariants, monotonic};
+
+/// Maximum length of a summary that does not come from one of our templates.
+const MAX_SUMMARY_CHARS: usize = 900;
+
+/// Anomalies that have no typed finding: the stable name, the name in the title, and what the system did.
+const TITLES: &[(&str, &str, &str)] = &[
+    // Transactions
+    ("G0", "Write cycle", NO_ORDER),
+    ("G1c", "Circular information flow", NO_ORDER),
+    ("G-single", "Read skew", NO_ORDER),
+    ("G-nonadjacent", "Dependency cycle", NO_ORDER),
+    ("G2-item", "Write skew", NO_ORDER),
+    ("G-update", "Dependency cycle", NO_ORDER),
+    ("G1a", "Aborted read", "exposed a write of a failed transaction"),
+    ("G1b", "Intermediate read", "exposed an unfinished transaction"),
+    ("dirty-update", "Dirty update", "built on a write of a failed transaction"),
+    ("duplicate-elements", "Duplicate", "applied one append twice"),
+    ("fractured-read", "Fractured read", "exposed only part of a transaction"),
+    ("future-read", "Future read", "returned a value before the transaction wrote it"),
+    ("garbage-read", "Unexpected value", "returned a value that no client had written"),
+    ("incompatible-order", "Inconsistent reads", "returned two conflicting versions of one list"),
+    ("internal", "Internal inconsistency", "contradicted itself within one transaction"),
+    ("lost-update", "Lost update", "let two updates replace the same value"),
+    // Checks inside nodes
+    ("committed-entry-missing", "Lost log entry", "elected a leader that lacked a committed entry"),
+    ("committed-entry-removed", "Lost log entry", "removed a committed entry from a log"),
+    ("forgotten-promise", "Lost state", "forgot state that another node relied on"),
+    ("forgotten-vote", "Lost vote", "forgot a vote in a restart"),
+    ("leader-without-majority", "Leader without a majority", "elected a leader with too few votes"),
+    ("nodes-disagree", "Disagreement", "let two nodes decide differently"),
+    ("number-went-down", "Non-monotonic number", "decreased a number that must only grow"),
+    ("repeated-life", "Reused incarnation number", "restarted a node with the same number"),
+    ("two-entries-at-one-index", "Log divergence", "committed two different entries at one log index"),
+    ("two-leaders-in-one-term", "Two leaders", "elected two leaders in one term"),
+    ("two-votes-in-one-term", "Double vote", "let a node vote twice in one term"),
+    // Crashes and missing responses
+    ("crash-loop", "Crash loop", "kept exiting after restarts"),
+    ("crashed", "Crash", "exited unexpectedly"),
+    ("excess", "Limit exceeded", "exceeded a limit of the simulation"),
+    ("never-answered", "No response", "never completed one type of request"),
+    ("panic", "Node failure", "ended the run early"),
+    ("unanswered", "No response", "left requests unanswered without any fault"),
+    ("unavailable", "Low availability", "completed too few requests"),
+    // Maelstrom's protocol
+    ("malformed-message", PROTOCOL, "sent a malformed message"),
+    ("no-in-reply-to", PROTOCOL, "sent a response without in_reply_to"),
+    ("no-init-ok", PROTOCOL, "did not respond to init"),
+    ("no-topology-ok", PROTOCOL, "did not respond to topology"),
+    ("text-on-stdout", PROTOCOL, "wrote text to standard output"),
+    ("unfit-answer", PROTOCOL, "sent a response that does not match its request"),
+    ("unknown-dest", PROTOCOL, "sent a message to an unknown node"),
+    ("unknown-src", PROTOCOL, "sent a message with the wrong src"),
+    // Kafka-style logs
+    ("duplicate", "Duplicate message", "stored one message at two offsets"),
+    ("inconsistent-offsets", "Conflicting offsets", "stored two messages at one offset"),
+    ("int-nonmonotonic-poll", OUT_OF_ORDER, "moved a consumer backward in a log"),
+    ("int-nonmonotonic-send", OUT_OF_ORDER, "stored the messages of one producer out of order"),
+    ("int-poll-skip", "Skipped message", "let a consumer skip a message"),
+    ("nonmonotonic-poll", OUT_OF_ORDER, "moved a consumer backward in a log"),
+    ("nonmonotonic-send", OUT_OF_ORDER, "stored the messages of one producer out of order"),
+    ("poll-skip", "Skipped message", "let a consumer skip a message"),
+    ("precommitted-read", "Uncommitted read", "delivered a message before it was committed"),
+    ("unseen", "Lost message", "never delivered an acknowledged message"),
+    // Other checkers
+    ("cyclic-versions", "Inconsistent versions", "returned versions of one key that have no valid order"),
+    ("duplicated", "Duplicate ID", "returned the same ID twice"),
+    ("lost", "Lost write", "dropped an acknowledged write"),
+    ("lost-write", "Lost write", "dropped an acknowledged write"),
+    ("stale-read", "Stale read", "returned an outdated value"),
+    ("two-holders", "Two lock holders", "granted a lock that was already held"),
+];
+/// Anomalies of sequentially or causally consistent registers, in the same form. Their summaries name operations only by
+/// index, so the description adds the request and the response of each operation.
+const REGISTER_TITLES: &[(&str, &str, &str)] = &[
+    ("BogusRefusal", "Wrong rejection", "rejected a write whose condition was met"),
+    ("CyclicCF", CAUSALITY, "let clients see writes in conflicting orders"),
+    ("CyclicCO", CAUSALITY, "returned a value that depends on the read itself"),
+    ("CyclicHB", CAUSALITY, MISSED_PREDECESSOR),
+    ("ThinAirRead", "Unexpected value", "returned a value that no client had written"),
+    ("WriteCOInitRead", CAUSALITY, MISSED_PREDECESSOR),
+    ("WriteCORead", CAUSALITY, MISSED_PREDECESSOR),
+    ("WriteHBInitRead", CAUSALITY, MISSED_PREDECESSOR),
+    ("not-sequential", "Not sequentially consistent", "returned results that no order of the operations explains"),
+];
+
+/// Maximum number of operations whose requests and responses a description lists.
+const MAX_LISTED_OPERATIONS: usize = 8;
+
+const CAUSALITY: &str = "Causality violation";
+const MISSED_PREDECESSOR: &str = "let a read miss a write that causally precedes it";
+const OUT_OF_ORDER: &str = "Messages out of order";
+const NO_ORDER: &str = "committed transactions that have no valid order";
+const PROTOCOL: &str = "Protocol error";
+
+/// Returns a title such as `Lost write: redis-failover dropped an acknowledged write`.
+pub(super) fn title(story: &Story<'_>, evidence: &Evidence) -> String {
+    let system = story.case.system.name;
+    if let Some(finding) = finding(story, evidence) {
+        let title = finding.title(&context(story));
+        return format!("{}: {system} {}", title.name, title.predicate);
+    }
+    let anomaly = words::clipped(&evidence.anomaly);
+    match TITLES.iter().chain(REGISTER_TITLES).find(|(known, ..)| *known == anomaly) {
+        // Adya's names, such as G1c, are the terms that readers search for.
+        Some((_, name, predicate)) if anomaly.starts_with('G') => format!("{name} ({anomaly}): {system} {predicate}"),
+        Some((_, name, predicate)) => format!("{name}: {system} {predicate}"),
+        None if anomaly.starts_with('G') => format!("Dependency cycle ({anomaly}): {system} {NO_ORDER}"),
+        None => format!("{}: {system} failed a check", words::capitalised(&anomaly.replace('-', " "))),
+    }
+}
+
+/// Describes a violation in complete sentences, without the final period.
+pub(super) fn description(story: &Story<'_>, evidence: &Evidence) -> String {
+    if let Some(finding) = finding(story, evidence) {
+        return finding.describe(&context(story));
+    }
+    if evidence.summary.is_empty() {
+        return format!("A checker reported the anomaly `{}` without a description", words::clipped(&evidence.anomaly));
+    }
+    let mut sentences = vec![words::clipped_to(&evidence.summary, MAX_SUMMARY_CHARS)];
+    if is_node_invariant(story, evidence) {
+        // The first two steps are the observations that contradict each other, with their times.
+        sentences.extend(evidence.steps.iter().take(2).map(|step| words::clipped_to(step, MAX_SUMMARY_CHARS)));
+    }
+    if REGISTER_TITLES.iter().any(|(known, ..)| *known == evidence.anomaly)
+        && evidence.operations.len() <= MAX_LISTED_OPERATIONS
+    {
+        sentences.extend(evidence.operations.iter().filter_map(|&index| story.operation(index)).map(request));
+    }
+    sentences.iter().map(|sentence| sentence.trim_end_matches('.')).collect::<Vec<_>>().join(". ")
+}
+
+/// Returns a sentence such as `#4 at n1 (process 2) was read "k" → 1`.
+fn request(operation: &Operation<'_>) -> String {
+    let at = operation.invocation.node.as_deref().map(|node| format!(" at {node}")).unwrap_or_default();
+    let request = words::clipped(&words::asked_and_answered(operation));
+    format!("#{}{at} (process {}) was {request}", operation.index(), operation.process())
+}
+
+fn is_node_invariant(story: &Story<'_>, evidence: &Evidence) -> bool {
+    let is_invariant = |checker: &str| {
+        checker == monotonic::CHECKER
+            || story.recording.contradictions.iter().any(|it| invariants::broken(it).checker == checker)
+    };
+    story.results.evidence().any(|(checker, other)| std::ptr::eq(other, evidence) && is_invariant(checker))
+}
+
+/// Returns the typed form of `evidence`. The steps are not compared, because a deployment may add steps.
+pub(super) fn finding<'s>(story: &'s Story<'_>, evidence: &Evidence) -> Option<&'s Finding> {
+    story.findings().iter().find(|finding| {
+        let Evidence { anomaly, summary, operations, key, .. } = finding.evidence();
+        (anomaly, summary, operations, key)
+            == (&evidence.anomaly, &evidence.summary, &evidence.operations, &evidence.key)
+    })
+}
+
+/// Returns the operations of the run and the nouns of its workload. Real programs keep the general nouns.
+fn context<'s>(story: &'s Story<'_>) -> Context<'s> {
+    let context = Context::default().with_operations(&story.operations);
+    if !story.case.settings().has_known_design {
+        return context;
+    }
+    match story.case.workload.name {
+        "claim" | "lifecycle" => context.with_object("alias"),
+        "siblings" => context.with_object("alias").with_element("URL"),
+        "aba" | "crowd" | "register" | "retarget" | "swap" => context.with_object("link"),
+        "set" => context.with_element("link"),
+        "counter" | "counter-retarget" => context.with_object("the visit counter of link"),
+        "ping" => context.with_object("the count of pings from"),
+        "names" => context.with_object("name"),
+        "children" => context.with_object("process").with_element("job"),
+        _ => context,
+    }
+}

@@ -1,0 +1,212 @@
+//! The words of a report, the fallacies that its faults refute, and the limits of what it says.
+
+use super::document::Block;
+use crate::registry::Registry;
+
+/// Words with their meaning here.
+const WORDS: [(&str, &str); 14] = [
+    ("operation", "A client's request to a node. It consists of an invocation and at most one completion."),
+    (
+        "invocation, completion",
+        "The start of an operation, and the moment when the client receives the response or times out.",
+    ),
+    (
+        "ok",
+        "The node responded. A rejection that reports the current value is also ok, and counts as a read of \
+         that value.",
+    ),
+    ("fail", "The operation had no effect and never will."),
+    (
+        "info",
+        "The outcome is unknown, usually because of a timeout. The operation may take effect at any time after \
+         its invocation, or never.",
+    ),
+    (
+        "process",
+        "A logical client that runs one operation at a time. After an info outcome, the client continues as a \
+         new process, because the old operation may still take effect.",
+    ),
+    (
+        "linearizable",
+        "Every operation appears to take effect at a single instant between its invocation and its completion.",
+    ),
+    ("stale read", "A read that returns a value that was overwritten before the read started."),
+    ("lost write", "An acknowledged write that is missing from later reads."),
+    ("counterexample", "A small set of operations that is enough to violate the guarantee."),
+    (
+        "fault window",
+        "The time from the start of a fault until it is healed. A fault is effective if it affected a message, \
+         an operation, a process or a disk.",
+    ),
+    (
+        "partition",
+        "A network fault that separates two groups of hosts. Messages either wait until it is healed (stall), \
+         or are lost while connections break (drop).",
+    ),
+    (
+        "vacuous",
+        "A run is vacuous if it could not have revealed a violation, for example because no read succeeded. Its \
+         verdict is inconclusive.",
+    ),
+    (
+        "seed",
+        "The number from which a run is generated. The same seed and options produce the same run, byte for byte.",
+    ),
+];
+
+/// What a reader must not conclude.
+pub(super) fn blind(are_programs: bool) -> Vec<String> {
+    let [judged, computing] = if are_programs { OF_PROGRAMS } else { OF_RUST_NODES };
+    let all = [
+        "A valid run does not prove that the system is correct. Another seed, another fault schedule or a \
+         longer run may find a violation.",
+        &format!("{judged} They do not cover data that was never read, or operations that the workload does not use."),
+        "An operation with an unknown outcome (info) can explain many different results. A run with many such \
+         operations is a weaker test.",
+        computing,
+        "Only the listed faults were tested. A fault that affected no message or operation tests only its \
+         aftereffects.",
+    ];
+    all.map(str::to_owned).to_vec()
+}
+
+/// What is judged, and what computing is like.
+const OF_RUST_NODES: [&str; 2] = [
+    "The checks cover the responses to clients and the state that nodes report: leaders, votes, committed \
+     entries and restart counts.",
+    "Time is simulated, and code takes no time to run. Slow processors and races between the threads of a node \
+     are not simulated.",
+];
+const OF_PROGRAMS: [&str; 2] = [
+    "The checks cover the responses to clients, program crashes, and the numbers under `[monotonic]` in the \
+     config file.",
+    "In simulated time, code takes no time to run and only one thread runs at once. Only the interleave nemesis \
+     looks for races between threads. Memory-ordering bugs cannot be found.",
+];
+
+/// A belief about networks that is false (Deutsch and Gosling, Sun Microsystems, 1994–1997).
+struct Fallacy {
+    belief: &'static str,
+    truth: &'static str,
+    /// The families of faults that refute it, by the names that `--nemesis` takes.
+    refuted_by: &'static [&'static str],
+    /// The counterexample of `results/gallery` that shows what comes of the belief; empty if nothing here falls for it.
+    shown_by: &'static str,
+}
+
+/// All eight.
+const FALLACIES: [Fallacy; 8] = [
+    Fallacy {
+        belief: "The network is reliable",
+        truth: "Connections break, and machines crash.",
+        refuted_by: &["partition", "crash", "power-loss", "loss"],
+        shown_by: "redis-failover-stale-read",
+    },
+    Fallacy {
+        belief: "Latency is zero",
+        truth: "A message can arrive after its sender has timed out and retried.",
+        refuted_by: &["slow", "partition"],
+        shown_by: "redis-resend-above-upper-bound",
+    },
+    Fallacy {
+        belief: "Bandwidth is infinite",
+        truth: "Messages queue up on a slow link and arrive after the timeout.",
+        refuted_by: &["bandwidth"],
+        shown_by: "",
+    },
+    Fallacy {
+        belief: "The network is secure",
+        truth: "Data can be altered in transit, and input can be malicious. The simulated systems detect \
+             corruption with checksums.",
+        refuted_by: &["corruption"],
+        shown_by: "",
+    },
+    Fallacy {
+        belief: "Topology doesn't change",
+        truth: "Reachability changes from second to second, and nodes leave and rejoin.",
+        refuted_by: &["flapping", "rolling-restart", "crash"],
+        shown_by: "groups-no-monitor-dead-member",
+    },
+    Fallacy {
+        belief: "There is one administrator",
+        truth: "One operator restarts a machine while another changes the network.",
+        refuted_by: &["partition,crash", "swarm"],
+        shown_by: "raft-reply-before-commit-stale-read",
+    },
+    Fallacy {
+        belief: "Transport cost is zero",
+        truth: "Agreement costs messages and round trips. A design that saves them may return stale data.",
+        refuted_by: &[],
+        shown_by: "redis-stale-cache-stale-read",
+    },
+    Fallacy {
+        belief: "The network is homogeneous",
+        truth: "Clocks differ, links fail independently, and each link has its own latency.",
+        refuted_by: &["skew", "one-way", "slow"],
+        shown_by: "quorum-lww-stale-read",
+    },
+];
+
+/// The part: the words, then the fallacies with the faults that there are against each.
+pub(super) fn blocks(registry: &Registry) -> Vec<Block> {
+    let words = WORDS.map(|(word, meaning)| (word.to_owned(), meaning.to_owned()));
+    vec![
+        Block::Terms(words.to_vec()),
+        Block::Part(
+            "The eight fallacies of distributed computing".to_owned(),
+            vec![Block::Terms(FALLACIES.iter().map(|fallacy| describe(fallacy, registry)).collect())],
+        ),
+    ]
+}
+
+fn describe(fallacy: &Fallacy, registry: &Registry) -> (String, String) {
+    // a family that is named but not registered could not be run
+    let known = fallacy.refuted_by.iter().filter(|families| registry.nemeses_named(families).is_ok());
+    let tries: Vec<String> = known.map(|families| format!("--nemesis {families}")).collect();
+    let tries = match (fallacy.refuted_by.is_empty(), tries.is_empty()) {
+        (true, _) => String::new(),
+        (false, true) => " No available fault tests this.".to_owned(),
+        (false, false) => format!(" Test this with {}.", tries.join(" or ")),
+    };
+    let shown = match fallacy.shown_by {
+        "" => String::new(),
+        counterexample => format!(" For an example, see results/gallery/{counterexample}."),
+    };
+    (fallacy.belief.to_owned(), format!("{}{tries}{shown}", fallacy.truth))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_page_on_faults_maps_each_fallacy_to_the_same_faults_and_exhibit() {
+        let page = include_str!("../../docs/faults.md");
+        for fallacy in &FALLACIES {
+            let row = page.lines().find(|line| line.starts_with(&format!("| {} ", fallacy.belief)));
+            let row = row.unwrap_or_else(|| panic!("faults.md has no row for: {}", fallacy.belief));
+            let faults = fallacy.refuted_by.iter().map(|families| format!("`{}`", families.replace(',', "+")));
+            for wanted in faults.chain([fallacy.shown_by.to_owned()]) {
+                assert!(row.contains(&wanted), "`{wanted}` is missing in: {row}");
+            }
+        }
+    }
+
+    #[test]
+    fn every_exhibit_is_in_the_gallery_that_is_committed_and_every_fault_is_registered() {
+        let gallery = concat!(env!("CARGO_MANIFEST_DIR"), "/../../results/gallery");
+        let gallery = std::path::Path::new(gallery);
+        for fallacy in &FALLACIES {
+            for families in fallacy.refuted_by {
+                assert!(Registry::builtin().nemeses_named(families).is_ok(), "{families}");
+            }
+            let is_there = gallery.join(fallacy.shown_by).join("report.html").is_file();
+            let is_committed = gallery.join("gallery.csv").is_file();
+            assert!(
+                is_there || !is_committed || fallacy.shown_by.is_empty(),
+                "{} is not in the gallery",
+                fallacy.shown_by
+            );
+        }
+    }
+}

@@ -1,0 +1,185 @@
+//! The guarantee that a run was checked for, as the `Expected` line states it.
+
+use netsplit_runtime::system::Level;
+
+use super::story::Story;
+use super::{model, words};
+use crate::cluster::ProgramCluster;
+use crate::judge::Overall;
+
+/// A property that a checker tests.
+pub(super) struct Guarantee {
+    /// The standard term, such as `linearizability`.
+    pub(super) name: String,
+    /// One sentence that defines the term, without the final period.
+    meaning: String,
+    /// The consistency model, if the property is one.
+    pub(super) level: Option<Level>,
+}
+
+const DURABILITY: &str = "durability";
+const NO_LOST_WRITES: &str = "No acknowledged write is lost, and reads return only values that may have been written";
+const EXACT_COUNTS: &str = "Every acknowledged increment is counted exactly once";
+const ALL_OR_NOTHING: &str = "A transaction takes effect completely or not at all, and no reader sees only part of it";
+const ISOLATION: &str = "transaction isolation";
+const SERIALIZABILITY: &str = "serializability";
+const STRICT_SERIALIZABILITY: &str = "strict serializability";
+
+/// The checkers whose guarantee does not depend on the system: the checker, the guarantee's name and its meaning.
+const CHECKERS: &[(&str, &str, &str)] = &[
+    ("agreement", "agreement", "Two nodes never decide the same question differently"),
+    ("answers", "valid responses", "Every request receives a response of the expected type"),
+    (
+        "auction",
+        "agreement",
+        "All nodes announce the same winner for an item, and no higher acknowledged bid is ignored",
+    ),
+    ("availability", "availability", "The required share of all requests succeeds"),
+    ("counter", "counter accuracy", EXACT_COUNTS),
+    ("echo", "valid responses", "A node responds with the text that it received"),
+    ("election-safety", "election safety", "Each term has at most one leader, which a majority has elected"),
+    ("every-request-answered", "availability", "Nodes complete requests while no fault is active"),
+    ("fencing", "fencing", "Each lock holder gets a higher token, and the storage rejects writes with an older token"),
+    ("kafka", "log consistency", "Every acknowledged message has one offset, and consumers see all messages in order"),
+    ("kept-names", "name stability", "A registered process keeps its name for as long as it is alive"),
+    ("leader", "mutual exclusion", "Only one leader runs the job at a time, so each run gets a new, higher number"),
+    ("leader-completeness", "leader completeness", "The log of a new leader contains every committed entry"),
+    ("mailbox", "FIFO order", "Messages from one sender arrive at most once and in the order in which they were sent"),
+    ("monotonic", "monotonic reads", "A count that is read from one node never decreases unless that node restarts"),
+    ("monotonic-numbers", "monotonic numbers", "No number listed under `[monotonic]` decreases while its process runs"),
+    ("mutual-exclusion", "mutual exclusion", "No client acquires a lock while another client holds it"),
+    ("no-panic", "crash freedom", "A node keeps running unless a fault stops it"),
+    ("pn-counter", "counter accuracy", EXACT_COUNTS),
+    ("presence", "accurate membership", "After the cluster settles, every node lists exactly the live group members"),
+    ("protocol", "protocol conformance", "Nodes follow the Maelstrom protocol"),
+    ("runs-once", "a single instance", "After the cluster settles, each process runs on exactly one node"),
+    ("set", DURABILITY, NO_LOST_WRITES),
+    ("set-full", DURABILITY, NO_LOST_WRITES),
+    ("single-holder", "name uniqueness", "A global name never has two holders and never resolves to a dead process"),
+    ("stable-storage", DURABILITY, "After a restart, a node still has the state that other nodes rely on"),
+    ("state-machine-safety", "state machine safety", "A committed log entry is never changed or removed on any node"),
+    ("swaps", "atomicity and isolation", ALL_OR_NOTHING),
+    ("unique", "uniqueness", "No ID is returned twice"),
+    ("word-count", "exactly-once processing", "Every word of an accepted text is counted exactly once"),
+];
+
+/// The built-in servers whose documentation disclaims a guarantee that netsplit checks, and these guarantees.
+const DISCLAIMED: &[(&[&str], &[&str])] = &[
+    (&["mongodb", "redis-cluster", "redis-sentinel", "redis-server-everysec"], &[DURABILITY, "linearizability"]),
+    (
+        &["etcd-serializable", "mongodb-local-reads", "mongodb-majority-reads", "postgres-standby", "zookeeper"],
+        &["linearizability"],
+    ),
+    (&["postgres-read-committed"], &[SERIALIZABILITY, STRICT_SERIALIZABILITY]),
+];
+
+impl Guarantee {
+    /// Returns the guarantee of the checker that failed. If no checker failed, returns that of the workload's first checker.
+    pub(super) fn of(story: &Story<'_>) -> Guarantee {
+        let level = story.case.promised().level;
+        if let Some((checker, evidence)) = story.witness() {
+            // A set checker reports a late element only if the system must show writes immediately.
+            if checker == "set-full" && evidence.anomaly == "stale-read" {
+                return Guarantee::model(level);
+            }
+            return Guarantee::of_checker(story, checker).unwrap_or_else(|| {
+                let checker = words::clipped(checker);
+                Guarantee::new(&checker, &format!("The history passes the {checker} checker"))
+            });
+        }
+        if story.results.overall == Overall::Liveness {
+            return Guarantee::new("recovery", "Every node serves requests again after all faults have ended");
+        }
+        let mut known = story.results.verdicts.iter().filter_map(|it| Guarantee::of_checker(story, &it.checker));
+        known.next().unwrap_or_else(|| Guarantee::model(level))
+    }
+
+    fn of_checker(story: &Story<'_>, checker: &str) -> Option<Guarantee> {
+        let is_maelstrom = story.case.cluster.as_ref().is_some_and(|cluster| cluster.maelstrom.is_some());
+        Some(match (checker, story.case.promised().level) {
+            ("linearizable", _) => Guarantee::model(Level::Linearizable),
+            ("sequential", _) => Guarantee::model(Level::Sequential),
+            ("timeline", _) => Guarantee::model(Level::Timeline),
+            ("causal", _) => Guarantee::model(Level::Causal),
+            ("eventual", _) => Guarantee::model(Level::Eventual),
+            ("list-append", Level::Linearizable) if !is_maelstrom => Guarantee::new(
+                STRICT_SERIALIZABILITY,
+                "Transactions behave as if they ran one at a time, in an order that respects real time",
+            ),
+            ("list-append", Level::Serializable) if !is_maelstrom => Guarantee::model(Level::Serializable),
+            ("list-append" | "rw-register", _) => {
+                Guarantee::new(ISOLATION, "Transactions show no anomaly that the configured isolation level forbids")
+            }
+            ("total-queue", _) if story.case.workload.name == "exactly-once-queue" => Guarantee::new(
+                "exactly-once delivery",
+                "Every acknowledged message is delivered exactly once, in any order, and no other message appears",
+            ),
+            ("total-queue", _) => Guarantee::new(
+                "at-least-once delivery",
+                "Every acknowledged message is delivered, in any order, and no other message appears",
+            ),
+            _ => {
+                let (_, name, meaning) = CHECKERS.iter().find(|(known, ..)| *known == checker)?;
+                Guarantee::new(name, meaning)
+            }
+        })
+    }
+
+    fn new(name: &str, meaning: &str) -> Guarantee {
+        Guarantee { name: name.to_owned(), meaning: meaning.to_owned(), level: None }
+    }
+
+    fn model(level: Level) -> Guarantee {
+        Guarantee { level: Some(level), ..Guarantee::new(model::name(level), model::meaning(level)) }
+    }
+}
+
+/// Returns the `Expected` line: the guarantee, and whether the system claims it under the faults of the run.
+pub(super) fn expected(story: &Story<'_>) -> String {
+    let Guarantee { name, meaning, .. } = Guarantee::of(story);
+    let system = story.case.system;
+    let families = story.families();
+    let Some(claim) = system.claim_under(&families) else {
+        let unclaimed = under(&story.case.beyond());
+        return format!("{meaning} ({name}). {} does not guarantee this {unclaimed}.", system.name);
+    };
+    if !story.case.settings().has_known_design {
+        let disclaimer = if is_disclaimed(story, &name) { ", which this configuration does not guarantee" } else { "" };
+        format!("{meaning}. The run was checked for {name}{disclaimer}.")
+    } else if !claim.weakened {
+        format!("{meaning} ({name}). {} guarantees this {}.", system.name, under(&families))
+    } else if story.is_broken() {
+        format!("{meaning} ({name}).")
+    } else {
+        format!("{meaning} ({name}). This variant has a deliberate bug, so other runs may fail.")
+    }
+}
+
+fn is_disclaimed(story: &Story<'_>, guarantee: &str) -> bool {
+    let server = story.case.cluster.as_ref().and_then(ProgramCluster::ready_made);
+    server.is_some_and(|server| {
+        DISCLAIMED.iter().any(|(servers, guarantees)| servers.contains(&server.name) && guarantees.contains(&guarantee))
+    })
+}
+
+fn under(families: &[&str]) -> String {
+    let faults: Vec<String> = families.iter().copied().filter(|family| *family != "none").map(words::clipped).collect();
+    if faults.is_empty() {
+        "when there are no faults".to_owned()
+    } else {
+        format!("under {} faults", words::listed(&faults))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::DISCLAIMED;
+    use netsplit_programs::cluster::ready_made::READY_MADE;
+
+    #[test]
+    fn every_disclaimer_belongs_to_a_built_in_server() {
+        for name in DISCLAIMED.iter().flat_map(|(servers, _)| *servers) {
+            assert!(READY_MADE.iter().any(|server| server.name == *name), "{name}");
+        }
+    }
+}

@@ -1,0 +1,93 @@
+//! The consistency model that was promised, where it stands among the others, and where to read on.
+
+use netsplit_runtime::system::Level;
+
+use super::document::{Block, Section};
+use super::guarantee::Guarantee;
+use super::story::Story;
+use super::words;
+
+/// The page that has them all.
+pub(super) const MODELS: &str = "https://jepsen.io/consistency";
+
+/// What keeps one of these models keeps those after it, too.
+const SINGLE_OBJECTS: [Level; 4] = [Level::Linearizable, Level::Sequential, Level::Causal, Level::Fifo];
+
+/// The part; `None` where no model is judged.
+pub(super) fn section(story: &Story<'_>) -> Option<Section> {
+    let level = Guarantee::of(story).level?;
+    let name = name(level);
+    let place = SINGLE_OBJECTS.iter().position(|known| *known == level);
+    let weaker = place.map_or(&[][..], |place| &SINGLE_OBJECTS[place + 1..]);
+    let stronger = place.map_or(&[][..], |place| &SINGLE_OBJECTS[..place]);
+    let listed = |levels: &[Level]| words::listed(&levels.iter().copied().map(self::name).collect::<Vec<_>>());
+    let mut lines = vec![format!("{}.", meaning(level))];
+    if !weaker.is_empty() {
+        lines.push(format!("It implies {}.", listed(weaker)));
+    }
+    if !stronger.is_empty() {
+        lines.push(format!("Stronger models: {}.", listed(stronger)));
+    }
+    lines.extend(beside(level).map(str::to_owned));
+    let blocks = vec![Block::List(lines), Block::Link("Consistency models at jepsen.io", url(level))];
+    Some(Section::new("model", format!("Consistency model: {name}"), blocks).folded())
+}
+
+/// Returns the name of a consistency model as a noun.
+pub(super) fn name(level: Level) -> &'static str {
+    match level {
+        Level::Linearizable => "linearizability",
+        Level::Sequential => "sequential consistency",
+        Level::Timeline => "timeline consistency",
+        Level::Causal => "causal consistency",
+        Level::Serializable => "serializability",
+        Level::Eventual => "eventual consistency",
+        Level::Fifo => "FIFO order",
+    }
+}
+
+/// Defines a consistency model in one sentence, without the final period.
+pub(super) fn meaning(level: Level) -> &'static str {
+    match level {
+        Level::Linearizable => {
+            "Operations behave as if they ran one at a time on a single copy of the data, and each sees every write \
+             that completed before it started"
+        }
+        Level::Sequential => "All clients see the operations in the same order, but possibly with a delay",
+        Level::Timeline => {
+            "The writes to a key take effect in one order, and reads may be stale only until the cluster settles"
+        }
+        Level::Causal => "A client that sees a write also sees every write that it depends on",
+        Level::Serializable => "Transactions behave as if they ran one at a time",
+        Level::Eventual => {
+            "After writes and faults stop, all nodes converge on the same state, and no acknowledged write is lost"
+        }
+        Level::Fifo => "Messages from one node to another may be lost, but they never arrive out of order",
+    }
+}
+
+/// Where a model stands that has no place in that row.
+fn beside(level: Level) -> Option<&'static str> {
+    match level {
+        Level::Linearizable | Level::Sequential | Level::Causal | Level::Fifo => None,
+        Level::Timeline => Some("Sequential consistency is stronger, and eventual consistency is weaker."),
+        Level::Serializable => Some(
+            "Strict serializability is stronger, because it also respects real-time order. Snapshot isolation \
+             is weaker.",
+        ),
+        Level::Eventual => {
+            Some("This is the weakest model. Until the nodes converge, a read may return any value that was written.")
+        }
+    }
+}
+
+fn url(level: Level) -> &'static str {
+    match level {
+        Level::Linearizable => "https://jepsen.io/consistency/models/linearizable",
+        Level::Sequential => "https://jepsen.io/consistency/models/sequential",
+        Level::Causal => "https://jepsen.io/consistency/models/causal",
+        Level::Serializable => "https://jepsen.io/consistency/models/serializable",
+        Level::Fifo => "https://jepsen.io/consistency/models/pram",
+        Level::Timeline | Level::Eventual => MODELS,
+    }
+}

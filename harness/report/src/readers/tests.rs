@@ -1,0 +1,219 @@
+//! Readers on conversations that are written out here. `tests/suite/beam.rs` has Erlang's on real nodes.
+
+use base64::prelude::{BASE64_STANDARD, Engine as _};
+use netsplit_runtime::net::message_log::{Message, MessageEvent};
+use netsplit_runtime::net::message_text;
+use proptest::prelude::*;
+use proptest::sample::{Index, select};
+
+use super::Connections;
+use super::Side::{self, Client, Server};
+use crate::fuzz;
+
+fn packet(side: Side, size_bytes: usize) -> Message {
+    let (dialled, size_bytes) = (side == Client, size_bytes.try_into().expect("it is short"));
+    let (from, to) = if dialled { (0, 1) } else { (1, 0) };
+    Message { time_ns: 0, from, to, port: 7, dialled, what: MessageEvent::Send, size_bytes }
+}
+
+impl Connections {
+    fn says(&mut self, side: Side, bytes: &[u8]) -> String {
+        self.read(&packet(side, bytes.len()), bytes).join(" · ")
+    }
+
+    #[track_caller]
+    fn check(&mut self, side: Side, bytes: &[u8], expected: &str) {
+        assert_eq!(self.says(side, bytes), expected);
+    }
+}
+
+const HELLO: &[u8] = b"\0\x12Nflagsxxxborn\0\x03a@b";
+
+fn erlang() -> Connections {
+    let mut all = Connections::default();
+    all.check(Client, HELLO, "handshake: this is a@b");
+    all.check(Server, b"\0\x03sok\0\x01N", "handshake: ok · handshake: challenge");
+    all.check(Client, b"\0\x01r", "handshake: reply to the challenge");
+    all.check(Server, b"\0\x01a", "handshake: connected");
+    all
+}
+
+fn framed(parts: &[&[u8]]) -> Vec<u8> {
+    let body = parts.concat();
+    [&u32::try_from(body.len()).expect("it is short").to_be_bytes()[..], &body].concat()
+}
+
+/// A header that puts `:pg` into the cache, and one that finds it there.
+const NEW: &[u8] = b"\x83D\x01\x0b\x05\x02pg";
+const CACHED: &[u8] = b"\x83D\x01\x03\x05";
+/// The control message that sends to the first atom of the header.
+const SEND: &[u8] = b"h\x04a\x06jjR\0";
+
+#[test]
+fn each_direction_remembers_its_own_atoms() {
+    let mut all = erlang();
+    all.check(Client, &framed(&[NEW, SEND, b"a\x01"]), ":pg ← 1");
+    all.check(Client, &framed(&[CACHED, SEND, b"a\x02"]), ":pg ← 2");
+    all.check(Server, &framed(&[CACHED, SEND, b"a\x03"]), "");
+}
+
+#[test]
+fn a_message_is_shown_with_the_packet_that_ends_it() {
+    let (mut all, bytes) = (erlang(), [framed(&[NEW, SEND, b"j"]), framed(&[])].concat());
+    all.check(Client, &bytes[..9], "");
+    all.check(Client, &bytes[9..], ":pg ← [] · tick");
+}
+
+#[test]
+fn nothing_is_read_after_a_gap_until_the_port_is_used_again() {
+    let mut all = erlang();
+    assert!(all.read(&packet(Client, 500), &[0; 400]).is_empty());
+    all.check(Client, &framed(&[]), "");
+    all.check(Client, HELLO, "handshake: this is a@b");
+}
+
+#[test]
+fn terms_that_otp_25_has_encoded_are_shown_as_elixir() {
+    for (encoded, shown) in [
+        ("g2gGZAABYWQADkVsaXhpci5Gb28uQmFyZAADbmlsZAADYSBiZAAB6XcD4piD", r#"{:a, Foo.Bar, nil, :"a b", :"é", :"☃"}"#),
+        (
+            "g2wAAAAFYv////9iAAABLEY/+AAAAAAAAG4JAAAAAAAAAAAAQG4aAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAABag==",
+            "[-1, 300, 1.5, 1180591620717411303424, #Integer<26 bytes>]",
+        ),
+        ("g3QAAAABbQAAAAFrawACAQI=", r#"%{"k" => [1, 2]}"#),
+        ("g2wAAAACbQAAAAIAAU0AAAABAyBkAAF0", "[<<0, 1>>, <<3 bits>> | :t]"),
+        ("g3FkAAtFbGl4aXIuRW51bWQAA21hcGEC", "&Enum.map/2"),
+        (
+            "g2gDWGQADW5vbm9kZUBub2hvc3QAAABgAAAAAAAAAABaAANkAA1ub25vZGVAbm9ob3N0AAAAAAABroFb7AAB4+nfg1lkAA1ub25vZGVAbm9ob3N0AAAAAAAAAAA=",
+            "{#PID<nonode@nohost.96.0>, #Ref<nonode@nohost.110209>, #Port<nonode@nohost.0>}",
+        ),
+    ] {
+        let term = BASE64_STANDARD.decode(encoded).expect("it is base64");
+        erlang().check(Client, &framed(&[b"p\x83h\x04a\x06jjw\x02pg", &term]), &format!(":pg ← {shown}"));
+    }
+}
+
+#[test]
+fn signals_say_who_does_what_to_whom() {
+    for (signal, shown) in [
+        (&b"h\x03a\x01w\x01aw\x01b"[..], ":a links to :b"),
+        (b"h\x04a\x13w\x01aw\x01bj", ":a monitors :b"),
+        (b"h\x04a\x03w\x01aw\x01bw\x01x", ":b ← EXIT of :a: :x"),
+        (b"h\x04a\x1cw\x01aw\x01bjw\x01x", ":b ← DOWN of :a: :x"),
+        (b"h\x04a\x25a\x01w\x01aw\x01bw\x01x", ":b ← :x"),
+        (b"h\x05a\x25a\x12w\x01aw\x01bjw\x01x", "Process.exit(:b, :x)"),
+        (b"h\x04a\x25a\x04w\x01ajh\x02l\0\0\0\x01w\x05aliasw\x01rw\x02ok", "→ :ok"),
+        (b"h\x02a\x63j", "signal {99, []}"),
+    ] {
+        erlang().check(Client, &framed(&[b"\x83D\0", signal]), shown);
+    }
+}
+
+#[test]
+fn of_a_long_or_deep_term_the_beginning_is_shown() {
+    erlang().check(Client, &framed(&[b"\x83E", &[0; 16], &NEW[2..], SEND, b"l\xff\xff\xff\xffa\x01"]), ":pg ← [1, …]");
+    let deep = erlang().says(Client, &framed(&[NEW, SEND, &b"h\x01".repeat(100_000)]));
+    assert!(deep.contains("{…}") && deep.len() < 100, "{deep}");
+}
+
+#[test]
+fn epmd_is_asked_for_a_port() {
+    let mut all = Connections::default();
+    all.check(Client, b"\0\x03zn2", "epmd: the port of n2?");
+    all.check(Server, b"w\0\x80\x01M\0", "→ port 32769");
+}
+
+fn postgres() -> Connections {
+    let mut all = Connections::default();
+    all.check(Client, b"\0\0\0\x10\0\x03\0\0user\0u\0\0", "starts a session");
+    all
+}
+
+#[test]
+fn postgres_shows_statements_and_results_and_no_password() {
+    let mut all = postgres();
+    all.check(Client, b"p\0\0\0\x07pw\0Q\0\0\0\x0dSELECT 7\0", "SELECT 7");
+    all.check(Client, b"B\0\0\0\x12\0s\0\0\0\0\x01\0\0\0\x017\0\0", "bind s(7)");
+    all.check(Server, b"D\0\0\0\x0f\0\x02\0\0\0\x017\xff\xff\xff\xffZ\0\0\0\x05I", "→ (7, NULL)");
+    all.check(Server, b"E\0\0\0\x10C40001\0Mno\0\0", "→ error 40001: no");
+}
+
+#[test]
+fn postgres_goes_on_after_a_greeting_whose_end_is_missing() {
+    let mut all = postgres();
+    assert_eq!(all.read(&packet(Server, 415), b"R\0\0\0\x08\0\0\0\0S\0\0"), ["→ authenticated", "…"]);
+    all.check(Server, b"C\0\0\0\x0aBEGIN\0", "→ BEGIN");
+}
+
+fn nats() -> Connections {
+    let mut all = Connections::default();
+    all.check(Server, b"INFO {}\r\n", "INFO");
+    all
+}
+
+#[test]
+fn nats_shows_payloads_and_no_password() {
+    let mut all = nats();
+    all.check(Client, b"CONNECT {\"pass\":\"x\"}\r\nPUB set 4\r\n1\r\n2\r\nPING\r\n", "CONNECT · PUB set 1 2 · PING");
+    all.check(Server, b"RMSG $G log 6\r\n\0name\x01\r\n", "RMSG $G log (6 bytes) name");
+}
+
+#[test]
+fn an_endless_nats_line_is_not_buffered() {
+    let mut all = nats();
+    for _ in 0..100 {
+        all.check(Client, &[b'x'; 1000], "");
+    }
+    assert!(all.0.is_empty());
+}
+
+#[test]
+fn an_overlong_erlang_atom_is_not_cached() {
+    let mut all = erlang();
+    all.check(Client, &framed(&[b"\x83D\x01\x18\0\xff\xff", &vec![b'a'; 0xffff], b"R\0R\0"]), "");
+    assert!(all.0.is_empty());
+}
+
+/// Generates a damaged message of one of the protocols.
+fn damaged_message() -> impl Strategy<Value = Vec<u8>> {
+    let literals: [&[u8]; 7] = [
+        b"Q\0\0\0\x0dSELECT 7\0B\0\0\0\x12\0s\0\0\0\0\x01\0\0\0\x017\0\0",
+        b"D\0\0\0\x0f\0\x02\0\0\0\x017\xff\xff\xff\xffE\0\0\0\x10C40001\0Mno\0\0",
+        b"W\0\0\0\x04d\0\0\0\x0dk\0\0\0\0\0\0\0\x01",
+        b"PUB set 4\r\n1\r\n2\r\nRMSG $G log 6\r\n\0name\x01\r\n",
+        b"*2\r\n$3\r\nGET\r\n*1\r\n:1\r\n",
+        b"HTTP/1.1 200 OK\r\nLocation: http://a/b\r\n\r\n{\"a\":[1]}",
+        b"\0\0\0\x10{\"Ask\":[1,\"\xc3\xa9\"]}",
+    ];
+    let erlang = framed(&[NEW, SEND, b"h\x03t\0\0\0\x01w\x01aa\x01l\0\0\0\x01n\x01\0\x07jm\0\0\0\x01x"]);
+    fuzz::mutated(select(literals.map(<[u8]>::to_vec).into_iter().chain([erlang]).collect::<Vec<_>>()))
+}
+
+proptest! {
+    #![proptest_config(fuzz::config())]
+
+    #[test]
+    fn damaged_messages_give_the_same_text_however_they_are_split(bytes in damaged_message(), split in any::<Index>()) {
+        let (first, second) = bytes.split_at(split.index(bytes.len()));
+        for side in [Client, Server] {
+            for connect in [erlang, postgres, nats] {
+                let (mut whole, mut pieces) = (connect(), connect());
+                let expected = whole.read(&packet(side, bytes.len()), &bytes);
+                let texts = [first, second].map(|piece| pieces.read(&packet(side, piece.len()), piece)).concat();
+                // A protocol error discards the texts of its own packet, but not those of earlier packets.
+                prop_assert!(whole.0.is_empty() && pieces.0.is_empty() || texts == expected, "{texts:?} {expected:?}");
+            }
+        }
+        prop_assert!(message_text::text(&bytes).is_none_or(|text| text.len() <= 10 * bytes.len()));
+    }
+
+    #[test]
+    fn any_bytes_are_read_without_a_panic(bytes in prop::collection::vec(prop_oneof![0..4_u8, 68..122_u8, any::<u8>()], 0..60)) {
+        for side in [Client, Server] {
+            for mut all in [erlang(), postgres(), nats(), Connections::default()] {
+                all.says(side, &bytes);
+            }
+        }
+        prop_assert!(erlang().says(Client, &framed(&[NEW, SEND, &bytes])).starts_with(":pg ← "));
+    }
+}

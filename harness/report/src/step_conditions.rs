@@ -1,0 +1,113 @@
+//! Conditions on the steps of a failure mode, which keep a report from describing a fault that its run did not have.
+//!
+//! A step that mentions a fault starts with a tag, and may have alternatives. Each alternative is a complete text:
+//!
+//! ```text
+//! [if pause] The leader is paused. [else if partition] The leader is partitioned. [else] The leader falls behind.
+//! ```
+//!
+//! A report uses the first alternative whose condition holds. If none holds, the failure mode does not explain the run.
+
+use std::collections::BTreeSet;
+
+/// The kind of fault that an alternative needs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Condition {
+    /// The `[else]` alternative needs no fault.
+    Always,
+    Partition,
+    Reordering,
+    Delay,
+    Crash,
+    PowerLoss,
+    Pause,
+    Skew,
+    Duplication,
+}
+
+impl Condition {
+    fn from_name(name: &str) -> Option<Condition> {
+        Some(match name {
+            "partition" => Condition::Partition,
+            "reordering" => Condition::Reordering,
+            "delay" => Condition::Delay,
+            "crash" => Condition::Crash,
+            "power-loss" => Condition::PowerLoss,
+            "pause" => Condition::Pause,
+            "skew" => Condition::Skew,
+            "duplication" => Condition::Duplication,
+            _ => return None,
+        })
+    }
+
+    /// Returns whether a run with faults of these families meets the condition.
+    fn holds(self, families: &BTreeSet<&str>) -> bool {
+        let any_of: &[&str] = match self {
+            Condition::Always => return true,
+            Condition::Partition => &["partition", "one-way", "flapping"],
+            Condition::Reordering => &["reordering", "duplication", "slow"],
+            Condition::Delay => &["partition", "one-way", "flapping", "slow", "pause"],
+            Condition::Crash => &["crash", "power-loss", "amnesia"],
+            Condition::PowerLoss => &["power-loss"],
+            Condition::Pause => &["pause"],
+            Condition::Skew => &["skew"],
+            Condition::Duplication => &["duplication"],
+        };
+        any_of.iter().any(|family| families.contains(family))
+    }
+}
+
+/// Splits a step into its alternatives. Returns `None` if the step has no tags or a tag is malformed.
+fn parse(step: &str) -> Option<Vec<(Condition, &str)>> {
+    let mut alternatives = Vec::new();
+    for (index, part) in step.strip_prefix('[')?.split(" [else").enumerate() {
+        let (tag, text) = part.split_once("] ")?;
+        let condition = match tag.trim_start().strip_prefix("if ") {
+            Some(name) => Condition::from_name(name)?,
+            None if tag.is_empty() && index > 0 => Condition::Always,
+            None => return None,
+        };
+        alternatives.push((condition, text));
+    }
+    Some(alternatives)
+}
+
+/// Returns the text of `step` for a run with faults of these families, or `None` if the step needs another fault.
+pub(super) fn select<'s>(step: &'s str, families: &BTreeSet<&str>) -> Option<&'s str> {
+    let Some(alternatives) = parse(step) else { return Some(step) };
+    alternatives.into_iter().find(|(condition, _)| condition.holds(families)).map(|(_, text)| text)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::beyond;
+    use crate::registry::Registry;
+    use netsplit_programs::cluster::ready_made::READY_MADE;
+
+    #[test]
+    fn the_first_alternative_whose_fault_occurred_is_selected() {
+        let select = |step, family| select(step, &BTreeSet::from([family]));
+        let step = "[if pause] Paused. [else if partition] Partitioned. [else] Late.";
+        assert_eq!(select(step, "pause"), Some("Paused."));
+        assert_eq!(select(step, "flapping"), Some("Partitioned."));
+        assert_eq!(select(step, "skew"), Some("Late."));
+        assert_eq!(select("[if skew] A clock jumps.", "crash"), None);
+        assert_eq!(select("[1, 2] is read after a crash.", "skew"), Some("[1, 2] is read after a crash."));
+    }
+
+    #[test]
+    fn built_in_steps_have_valid_tags_and_mention_no_other_faults() {
+        let registry = Registry::builtin();
+        let servers = READY_MADE.iter().map(|server| server.cluster().system());
+        let systems = registry.systems().iter().chain(registry.weakened()).copied().chain(servers);
+        let failures = systems.flat_map(|system| system.story.failures);
+        let steps = failures.chain(beyond::TOLD.iter().map(|(_, failure)| failure)).flat_map(|failure| failure.steps);
+        for step in steps {
+            let Some(text) = select(step, &BTreeSet::new()) else { continue };
+            for word in ["[if", "[else", "partition", "crash", "power", "paused", "overtake"] {
+                assert!(!text.contains(word), "this step is shown for a run without faults: {step}");
+            }
+        }
+    }
+}

@@ -1,0 +1,201 @@
+//! The run as a report tells it: its operations by index, its faults in time.
+
+use std::cell::OnceCell;
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::time::Duration;
+
+use netsplit_checker::finding::Finding;
+use netsplit_checker::{Evidence, Operation};
+use netsplit_runtime::node::monitor::states::{NodeState, Says};
+
+use super::fault_text::{self, FaultText};
+use super::remedy::Tried;
+use super::{Frequency, Report, flights, words};
+use crate::judge::{Overall, Results};
+use crate::plan::case::Case;
+use crate::recording::Recording;
+
+/// Everything that the parts of a report draw from.
+pub struct Story<'a> {
+    /// What was to be done.
+    pub case: &'a Case,
+    /// What happened.
+    pub recording: &'a Recording,
+    /// What came of it.
+    pub results: &'a Results,
+    /// The command that does it again.
+    pub(crate) replay: &'a str,
+    /// How often it happens, if that is known.
+    pub frequency: Option<Frequency>,
+    /// The command by which that was counted, if it was.
+    pub(crate) counted_by: Option<&'a str>,
+    /// The directory to which the report is written, if it is written to a file.
+    pub(super) directory: Option<&'a Path>,
+    /// In the order of their invocations; empty if the history can't be paired.
+    pub operations: Vec<Operation<'a>>,
+    /// The last moment of the run.
+    pub end: Duration,
+    /// What came of the run on the variant that has the cure, once somebody asked.
+    pub tried: OnceCell<Option<Tried>>,
+    by_index: BTreeMap<u64, usize>,
+    findings: OnceCell<Vec<Finding>>,
+    states: OnceCell<Vec<NodeState>>,
+}
+
+/// A fault of the run.
+#[derive(Clone)]
+pub(crate) struct Fault {
+    /// The id of its step.
+    pub(crate) step: u32,
+    /// When it began.
+    pub(crate) from: Duration,
+    /// When it was healed.
+    pub(crate) to: Duration,
+    /// A noun phrase, such as `crash of n1`.
+    pub(crate) name: String,
+    /// A clause that holds from `from` to `to`, such as `n1 was paused`.
+    pub(crate) clause: String,
+    /// Whether it hit anything.
+    pub(crate) effective: bool,
+}
+
+impl<'a> Story<'a> {
+    /// Gathers it.
+    pub fn of(report: &Report<'a>) -> Story<'a> {
+        let history = &report.recording.history;
+        // an unpaired history has a verdict that says so; the report then has no operations to show
+        let operations = history.operations().unwrap_or_default();
+        let by_index = operations.iter().enumerate().map(|(at, operation)| (operation.index(), at)).collect();
+        let last = history.events.iter().map(|event| event.time).max().unwrap_or_default();
+        Story {
+            case: report.case,
+            recording: report.recording,
+            results: report.results,
+            replay: report.replay,
+            frequency: report.frequency,
+            counted_by: None,
+            directory: None,
+            operations,
+            end: last.max(report.results.simulated),
+            tried: OnceCell::new(),
+            by_index,
+            findings: OnceCell::new(),
+            states: OnceCell::new(),
+        }
+    }
+
+    /// Returns the typed findings of the checkers that found a violation. The first call runs these checkers again.
+    pub(super) fn findings(&self) -> &[Finding] {
+        self.findings.get_or_init(|| crate::judge::findings(self.case, self.recording, self.results))
+    }
+
+    /// The operation whose invocation has this index.
+    pub(crate) fn operation(&self, index: u64) -> Option<&Operation<'a>> {
+        self.by_index.get(&index).map(|&at| &self.operations[at])
+    }
+
+    /// When it ended; what never ended, or is unknown, may take effect until the end of the run.
+    pub(crate) fn ends(&self, operation: &Operation<'_>) -> Duration {
+        match operation.completion {
+            Some(event) if words::class(operation) != "info" => event.time,
+            _ => self.end,
+        }
+    }
+
+    /// The acknowledged write that the culprit of evidence does not show.
+    pub(crate) fn write_of(&self, evidence: &Evidence) -> Option<&Operation<'a>> {
+        let others = evidence.operations.iter().filter(|index| Some(**index) != evidence.culprit);
+        others.filter_map(|&index| self.operation(index)).find(|write| !write.invocation.value.is_nil())
+    }
+
+    /// The faults, as they began.
+    pub(crate) fn faults(&self) -> impl Iterator<Item = Fault> {
+        let ms = Duration::from_millis;
+        self.results.effects.iter().map(move |effect| {
+            let step = self.case.schedule.iter().find(|step| step.id == effect.step);
+            // The recorded description remains for a fault that found no target, and for a run that could not be repeated.
+            let FaultText { label, clause } =
+                step.and_then(|step| fault_text::describe(self, step)).unwrap_or_else(|| FaultText {
+                    label: effect.fault.clone(),
+                    clause: format!("this fault was active: {}", effect.fault),
+                });
+            let (from, to) = effect.window_ms;
+            Fault {
+                step: effect.step,
+                from: ms(from),
+                to: ms(to),
+                name: label,
+                clause,
+                effective: effect.is_effective(),
+            }
+        })
+    }
+
+    /// Returns the times at which the test stopped a node, in ascending order.
+    pub(super) fn stops(&self, node: &str) -> Vec<Duration> {
+        let steps = self.case.schedule.iter().filter(|step| step.fault.stops_processes());
+        let hits = steps.filter(|step| flights::aimed_at(self, step).iter().any(|host| host == node));
+        let mut times: Vec<Duration> =
+            hits.map(|step| Duration::from_millis(self.recording.begun(step).at_ms)).collect();
+        times.extend(self.case.dead.iter().any(|dead| dead == node).then(|| self.healed()));
+        times.sort_unstable();
+        times
+    }
+
+    /// Returns the states that nodes reported, in chronological order.
+    ///
+    /// A stopped node has no clock, so the recording dates a stop to the previous report of any node. This method
+    /// replaces that time with the time of the fault.
+    pub(super) fn states(&self) -> &[NodeState] {
+        self.states.get_or_init(|| {
+            let mut states = self.recording.states.clone();
+            let mut next_report = Duration::MAX;
+            for state in states.iter_mut().rev() {
+                if state.says == Says::Nothing {
+                    let stop = self.stops(&state.node).into_iter().find(|at| (state.at..=next_report).contains(at));
+                    state.at = stop.unwrap_or(state.at);
+                } else {
+                    next_report = state.at;
+                }
+            }
+            states.sort_by_key(|state| state.at);
+            states
+        })
+    }
+
+    /// The families that its promise is stated for. What breaks with fewer than were drawn, and under the same claim, is not excused by
+    /// the others.
+    pub fn families(&self) -> Vec<&'a str> {
+        let present = self.case.present_families();
+        let claim = self.case.system.claim_under(&present);
+        let is_same = claim.is_none_or(|claim| std::ptr::eq(claim, self.case.promised()));
+        if self.is_broken() && is_same { present } else { self.case.families() }
+    }
+
+    /// Whether the system promises nothing under these.
+    pub fn is_beyond(&self) -> bool {
+        self.case.system.claim_under(&self.families()).is_none()
+    }
+
+    /// Whether anything was found.
+    pub fn is_broken(&self) -> bool {
+        matches!(self.results.overall, Overall::Invalid | Overall::Liveness)
+    }
+
+    /// What was run: `redis · register · crash · seed 7`.
+    pub fn run(&self) -> String {
+        let plan = &self.case.plan;
+        format!("{} · {} · {} · seed {}", plan.system, plan.workload, words::clipped(&plan.nemesis), plan.seed)
+    }
+
+    /// When every fault is healed.
+    pub(crate) fn healed(&self) -> Duration {
+        Duration::from_millis(self.case.length_ms)
+    }
+
+    /// The contradiction that the report tells in full, with the checker that found it.
+    pub(crate) fn witness(&self) -> Option<(&'a str, &'a Evidence)> {
+        self.results.evidence().next()
+    }
+}

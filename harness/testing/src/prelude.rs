@@ -1,0 +1,12 @@
+//! What a system of one's own names: `use netsplit::prelude::*`.
+
+pub use netsplit_checker::{Checker, Value};
+pub use netsplit_programs::cluster::by_requests;
+pub use netsplit_runtime::net::Net;
+pub use netsplit_runtime::net::call::CallError;
+pub use netsplit_runtime::net::http_client::HttpClient;
+pub use netsplit_runtime::net::rpc::{self, Caller};
+pub use netsplit_runtime::node::{Node, NodeError, NodeFuture, spawn};
+pub use netsplit_runtime::system::{Claim, Level, Offer, System};
+pub use netsplit_workloads::read_write::{REGISTERS, read_write, shown};
+pub use netsplit_workloads::{Client, Invocation, Op, Planned, Promise, Script, Shape, Workload};

@@ -1,0 +1,48 @@
+//! The list of example systems in the current program.
+//!
+//! `netsplit-systems` registers a [`Catalog`] at link time. The harness finds the example systems here, so it does not
+//! depend on that crate. A program that does not link `netsplit-systems` has an empty catalog.
+
+use crate::system::System;
+
+/// The example systems and their deliberate bugs.
+pub struct Catalog {
+    /// The systems that `netsplit list` prints. The first one is the default.
+    pub systems: &'static [System],
+    /// The buggy variants that `netsplit list` prints separately.
+    pub weakened: &'static [System],
+    /// The systems that only netsplit's own tests use.
+    pub unlisted: &'static [System],
+    /// The deliberate bug of each buggy variant.
+    pub bugs: &'static [DeliberateBug],
+}
+
+inventory::collect!(Catalog);
+
+impl Catalog {
+    /// Returns the catalog of `netsplit-systems`, or an empty catalog if the program does not link that crate.
+    pub fn linked() -> &'static Catalog {
+        const EMPTY: &Catalog = &Catalog { systems: &[], weakened: &[], unlisted: &[], bugs: &[] };
+        inventory::iter::<Catalog>.into_iter().next().unwrap_or(EMPTY)
+    }
+}
+
+/// The deliberate bug of a buggy variant.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct DeliberateBug {
+    /// The name of the variant.
+    pub system: &'static str,
+    /// The bug and its possible effect. The text starts in lowercase and has no final period.
+    pub description: &'static str,
+    /// The source file, relative to the root of the repository.
+    pub path: &'static str,
+    /// The line of code at which the variant differs from the correct implementation, starting at 1.
+    pub line: usize,
+}
+
+impl DeliberateBug {
+    /// Returns the bug of the built-in variant with this name, or `None` for any other system.
+    pub fn of(system: &str) -> Option<&'static DeliberateBug> {
+        Catalog::linked().bugs.iter().find(|bug| bug.system == system)
+    }
+}
