@@ -21,7 +21,7 @@
 //! | [`summary`], [`junit`], [`github`] | the forms for people and CI |
 //! | [`cell`] | a system, a workload and faults, and one run of them |
 //! | [`jobs`] | many runs, several at a time, in the order of their seeds |
-//! | [`counterexamples`], [`statistics`], [`table`] | shrinking, statistics and tables that `netsplit-compare` also uses |
+//! | [`counterexamples`], [`statistics`] | shrinking and statistics that `netsplit-compare` also uses |
 //!
 //! ```text
 //! campaign ─▶ runs, each with a number ─▶ runs.jsonl ─▶ findings, shrunk ─▶ results.json ─▶ the forms for people and CI
@@ -61,7 +61,6 @@ pub mod since;
 pub mod spec;
 pub mod statistics;
 pub mod summary;
-pub mod table;
 pub mod tally;
 pub mod tasks;
 #[cfg(test)]

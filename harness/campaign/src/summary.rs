@@ -15,7 +15,7 @@ use super::since::Change;
 use super::verdict;
 use crate::again::Caller;
 use crate::report::{count, escaped_for_markdown};
-use crate::table::Table;
+use netsplit_report::table::Table;
 
 const MEMORY: &str = "writing to memory does not fail";
 

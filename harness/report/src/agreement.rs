@@ -7,7 +7,7 @@ use maud::{Markup, html};
 use super::axis::{Axis, LEFT, LINE, RIGHT, WIDTH};
 use super::document::Block;
 use super::story::Story;
-use super::table::Table;
+use super::table::captioned::CaptionedTable;
 use super::words;
 use crate::judge::convergence::{self, Agreement, Read};
 
@@ -72,9 +72,9 @@ fn count(reads: &[Read<'_>], node: &str, agreement: Agreement) -> usize {
     reads.iter().filter(|read| read.node == node && read.agreement == agreement).count()
 }
 
-fn table(story: &Story<'_>, reads: &[Read<'_>]) -> Table {
+fn table(story: &Story<'_>, reads: &[Read<'_>]) -> CaptionedTable {
     let head = ["node", "agrees", "differs", "failed", "last response"];
-    let mut table = Table::numbers("Final reads at each node", &head);
+    let mut table = CaptionedTable::numbers("Final reads at each node", &head);
     for node in nodes(story) {
         let last = reads.iter().filter(|read| read.node == node && read.agreement != Agreement::Unanswered);
         let last = last.map(|read| read.at).max().map_or_else(|| "never".to_owned(), words::at);

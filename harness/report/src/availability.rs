@@ -11,7 +11,7 @@ use super::axis::{Axis, LEFT, LINE, RIGHT};
 use super::document::Block;
 use super::rates::{Buckets, CLASSES, outcomes, whole_run};
 use super::story::Story;
-use super::table::Table;
+use super::table::captioned::CaptionedTable;
 use super::words;
 use crate::judge::attempted;
 
@@ -37,15 +37,15 @@ pub(super) fn blocks(story: &Story<'_>) -> Vec<Block> {
     }
     let mut blocks = vec![Block::Figure(drawn(story), caption)];
     let table = table(story);
-    if !table.rows.is_empty() {
+    if !table.is_empty() {
         blocks.push(Block::More("Availability during each fault as a table".to_owned(), vec![Block::Table(table)]));
     }
     vec![Block::Part("Availability of each node".to_owned(), blocks)]
 }
 
-fn table(story: &Story<'_>) -> Table {
+fn table(story: &Story<'_>) -> CaptionedTable {
     let head = ["fault and node", "requests", "ok", "fail", "info", "success rate"];
-    let mut table = Table::numbers("Requests during each fault, by node", &head);
+    let mut table = CaptionedTable::numbers("Requests during each fault, by node", &head);
     for (window, fault) in story.results.stats.windows.iter().zip(story.faults()) {
         for (node, summary) in &window.per_node {
             let counts = [attempted(summary), summary.ok, summary.fail, summary.info];

@@ -15,7 +15,7 @@ use super::document::Block;
 use super::flights::aimed_at;
 use super::rates::whole_run;
 use super::story::Story;
-use super::table::Table;
+use super::table::captioned::CaptionedTable;
 use super::words;
 
 const MOST_HOSTS: usize = 12;
@@ -59,8 +59,8 @@ fn wrong<'s>(story: &Story<'s>) -> Wrong<'s> {
     wrong
 }
 
-fn table(story: &Story<'_>, wrong: &Wrong<'_>) -> Table {
-    let mut table = Table::words("Skewed clocks", &["host", "from", "to", "fault", "maximum skew"]);
+fn table(story: &Story<'_>, wrong: &Wrong<'_>) -> CaptionedTable {
+    let mut table = CaptionedTable::words("Skewed clocks", &["host", "from", "to", "fault", "maximum skew"]);
     for (host, steps) in wrong {
         for (step, clock) in steps {
             let ends_ms = step.ends_ms().min(story.case.length_ms);

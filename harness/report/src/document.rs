@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use maud::Markup;
 
-use super::table::Table;
+use super::table::captioned::CaptionedTable;
 
 /// A top-level part of the report.
 pub(super) struct Chapter {
@@ -67,7 +67,7 @@ pub(super) enum Block {
     /// Numbers that stand out: what is counted, how many, and whether that is bad.
     Tiles(Vec<Tile>),
     /// Rows and columns.
-    Table(Table),
+    Table(CaptionedTable),
     /// A drawing and what to know to read it; only a page shows it, so a table beside it must hold the same.
     Figure(Markup, String),
     /// Something to be typed.

@@ -14,7 +14,7 @@ use super::document::Block;
 use super::flights::{self, Fate, Flight, Names, host};
 use super::log_relevance::{self, Ranked, Relevance};
 use super::story::Story;
-use super::table::{Row, Table};
+use super::table::captioned::{CaptionedTable, MarkedRow};
 use super::{node_states, program_cause, timeline, words};
 use crate::plan::CLIENTS;
 
@@ -147,7 +147,7 @@ fn table(
     evidence: &Evidence,
     operations: &[&Operation<'_>],
     names: &BTreeSet<String>,
-) -> Option<(Vec<Event>, Table)> {
+) -> Option<(Vec<Event>, CaptionedTable)> {
     let from = operations.iter().map(|operation| operation.invocation.time).min()?;
     let last = operations.iter().map(|operation| ended(operation).unwrap_or(operation.invocation.time)).max()?;
     let to = if program_cause::is_lost_until_end(evidence) { story.end } else { last };
@@ -171,9 +171,9 @@ fn table(
         events.into_iter().enumerate().filter(|(at, _)| shown.contains(at)).map(|(_, event)| event).collect();
     kept.sort_by_key(|event| event.at);
     let axis = Axis::around(timeline::spans(story, operations));
-    let mut table = Table::words("Events in chronological order", &["time", "source", "event"]);
+    let mut table = CaptionedTable::words("Events in chronological order", &["time", "source", "event"]);
     table.left_out = left_out;
-    table.rows.extend(kept.iter().map(|event| Row {
+    table.extend(kept.iter().map(|event| MarkedRow {
         operation: None,
         x: Some(axis.x(event.at)),
         class: match event.weight {

@@ -10,7 +10,7 @@ use super::axis::{Axis, LEFT, LINE, RIGHT};
 use super::document::Block;
 use super::rates::{Buckets, CLASSES, PLOT, whole_run};
 use super::story::Story;
-use super::table::Table;
+use super::table::captioned::CaptionedTable;
 use super::words;
 
 const MOST_DOTS: usize = 2500;
@@ -54,8 +54,9 @@ fn quantiles(buckets: &Buckets<'_, '_>) -> Vec<(Duration, [Duration; 3])> {
     each.collect()
 }
 
-fn table(buckets: &Buckets<'_, '_>) -> Table {
-    let mut table = Table::numbers("Latency of successful operations, by start time", &["from", "p50", "p95", "p99"]);
+fn table(buckets: &Buckets<'_, '_>) -> CaptionedTable {
+    let mut table =
+        CaptionedTable::numbers("Latency of successful operations, by start time", &["from", "p50", "p95", "p99"]);
     for (from, quantiles) in quantiles(buckets) {
         table.row(std::iter::once(words::at(from)).chain(quantiles.map(words::took)));
     }

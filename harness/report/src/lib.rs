@@ -57,7 +57,7 @@ mod space_time;
 mod step_conditions;
 pub mod story;
 mod summary;
-mod table;
+pub mod table;
 mod terminal;
 mod timeline;
 mod tried;

@@ -4,7 +4,7 @@ use netsplit_checker::escape::is_unprintable;
 
 use super::document::{Block, Section};
 use super::story::Story;
-use super::table::Table;
+use super::table::captioned::CaptionedTable;
 use super::{headline, outline, summary};
 use crate::untrusted;
 
@@ -102,17 +102,12 @@ impl Text {
         self.line(&lines.join("\n"));
     }
 
-    fn table(&mut self, table: &Table) {
-        if table.rows.is_empty() {
+    fn table(&mut self, table: &CaptionedTable) {
+        if table.is_empty() {
             return;
         }
-        let row = |cells: Vec<String>| format!("| {} |", cells.join(" | "));
-        let rule = table.head.iter().enumerate().map(|(at, _)| if table.is_numbers && at > 0 { "--:" } else { "---" });
-        let mut lines =
-            vec![row(table.head.iter().map(|head| escaped(head)).collect()), row(rule.map(str::to_owned).collect())];
-        lines.extend(table.rows.iter().map(|line| row(line.cells.iter().map(|cell| escaped(cell)).collect())));
         self.line(&format!("**{}**", escaped(&table.caption)));
-        self.line(&lines.join("\n"));
+        self.line(table.cells().map_cells(escaped).raw_markdown(table.is_numbers).trim_end());
         self.line(&table.note().unwrap_or_default());
     }
 }

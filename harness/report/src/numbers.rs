@@ -6,7 +6,7 @@ use netsplit_checker::stats::Summary;
 
 use super::document::{Block, Tile};
 use super::story::Story;
-use super::table::{Row, Table};
+use super::table::captioned::{CaptionedTable, MarkedRow};
 use super::words;
 use crate::judge::attempted;
 
@@ -43,7 +43,7 @@ pub(super) fn blocks(story: &Story<'_>) -> Vec<Block> {
         ("Results by node", groups("By node", per_node)),
         ("Results during each fault", groups("Operations that overlap each fault", outside.chain(during))),
     ] {
-        if !table.rows.is_empty() {
+        if !table.is_empty() {
             blocks.push(Block::More(name.to_owned(), vec![Block::Table(table)]));
         }
     }
@@ -103,7 +103,7 @@ fn sold(winners: &[usize]) -> Vec<Tile> {
     ]
 }
 
-fn group(name: &str, summary: &Summary) -> Row {
+fn group(name: &str, summary: &Summary) -> MarkedRow {
     let counts = [attempted(summary), summary.ok, summary.fail, summary.info];
     let mut cells = vec![words::clipped(name)];
     cells.extend(counts.iter().map(u64::to_string));
@@ -112,11 +112,11 @@ fn group(name: &str, summary: &Summary) -> Row {
         Some(latency) => [latency.p50, latency.p95, latency.p99, latency.max].map(words::took),
         None => [const { "–" }; 4].map(str::to_owned),
     });
-    Row { cells, ..Row::default() }
+    MarkedRow { cells, ..MarkedRow::default() }
 }
 
-fn groups<'s>(caption: &str, rows: impl Iterator<Item = (String, &'s Summary)>) -> Table {
-    let mut table = Table::numbers(caption, &GROUP);
-    table.rows = rows.map(|(name, summary)| group(&name, summary)).collect();
+fn groups<'s>(caption: &str, rows: impl Iterator<Item = (String, &'s Summary)>) -> CaptionedTable {
+    let mut table = CaptionedTable::numbers(caption, &GROUP);
+    table.extend(rows.map(|(name, summary)| group(&name, summary)));
     table.at_most(MOST_ROWS)
 }

@@ -11,7 +11,7 @@ use netsplit_workloads::Promise;
 
 use super::document::Block;
 use super::story::Story;
-use super::table::Table;
+use super::table::captioned::CaptionedTable;
 use super::words;
 
 /// Four operations have 24 orders; more than that nobody tries.
@@ -40,7 +40,7 @@ pub(super) fn blocks(story: &Story<'_>, checker: &str, operations: &[&Operation<
         .into_iter()
         .map(|places| Some(Order { against: against(checker.as_ref(), operations, &places)?, places }))
         .collect::<Option<_>>()?;
-    let mut table = Table::words("Why each order is invalid", &["order", "problem"]);
+    let mut table = CaptionedTable::words("Why each order is invalid", &["order", "problem"]);
     for order in &orders {
         let names = order.places.iter().map(|&place| format!("#{}", operations[place].index()));
         table.row([names.collect::<Vec<_>>().join(", "), order.against.clone()]);

@@ -5,6 +5,7 @@ use maud::{Markup, html};
 use super::document::{Block, Chapter, Piece, Scope, Section, Tile, pieces};
 use super::story::Story;
 use super::table::Table;
+use super::table::captioned::CaptionedTable;
 use super::{headline, outline, summary, witness};
 use crate::layout::Page;
 
@@ -92,23 +93,24 @@ fn tile_html(tile: &Tile) -> Markup {
     html! { div.bad[tile.is_bad] { dt { (tile.name) } dd { (tile.value) } } }
 }
 
-fn table_html(table: &Table, scope: &Scope) -> Markup {
+fn table_html(table: &CaptionedTable, scope: &Scope) -> Markup {
     let name = |operation: Option<u64>| operation.map(|index| format!("{}-{index}", scope.prefix));
     // on a phone each operation is a card, whose lines have the names of the columns
-    let is_cards = table.rows.iter().any(|row| row.operation.is_some());
+    let Table { head: headings, rows } = table.cells();
+    let is_cards = table.marks().iter().any(|row| row.operation.is_some());
     html! {
         div.scroll tabindex="0" role="group" aria-label=(table.caption) {
             table.numbers[table.is_numbers].cards[is_cards] {
                 caption { (table.caption) }
-                thead { tr { @for head in &table.head { th scope="col" { (head) } } } }
+                thead { tr { @for head in headings { th scope="col" { (head) } } } }
                 tbody {
-                    @for row in &table.rows {
+                    @for (cells, row) in rows.iter().zip(table.marks()) {
                         @let name = name(row.operation);
                         tr id=[name.as_deref()] data-op=[name.as_deref()] data-x=[row.x] class=(row.class) {
-                            @for (at, cell) in row.cells.iter().enumerate() {
+                            @for (at, cell) in cells.iter().enumerate() {
                                 @if let (0, Some(name)) = (at, &name) {
                                     th scope="row" { a href=(format!("#{name}-bar")) data-op=(name) title="Show in the timeline" { (cell) } }
-                                } @else if at == 0 { th scope="row" { (cell) } } @else { td data-head=[table.head.get(at).filter(|_| is_cards)] { (cell) } }
+                                } @else if at == 0 { th scope="row" { (cell) } } @else { td data-head=[headings.get(at).filter(|_| is_cards)] { (cell) } }
                             }
                         }
                     }

@@ -8,7 +8,7 @@ use netsplit_checker::Operation;
 use super::axis::{Axis, LINE, WIDTH};
 use super::document::Block;
 use super::story::Story;
-use super::table::Table;
+use super::table::captioned::CaptionedTable;
 use super::words;
 
 const BUCKET_MS: u64 = 500;
@@ -74,8 +74,8 @@ pub(super) fn blocks(story: &Story<'_>) -> Vec<Block> {
     vec![Block::Part("Outcomes".to_owned(), vec![figure, numbers])]
 }
 
-fn table(buckets: &Buckets<'_, '_>) -> Table {
-    let mut table = Table::numbers("Operations by start time", &["from", "ok", "fail", "info"]);
+fn table(buckets: &Buckets<'_, '_>) -> CaptionedTable {
+    let mut table = CaptionedTable::numbers("Operations by start time", &["from", "ok", "fail", "info"]);
     for (from, operations) in buckets.each().filter(|(_, operations)| !operations.is_empty()) {
         table.row(std::iter::once(words::at(from)).chain(outcomes(operations).map(|count| count.to_string())));
     }

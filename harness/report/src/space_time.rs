@@ -12,7 +12,7 @@ use super::document::{Block, Scope};
 use super::flights::{self, Fate, Flight, aimed_at, host};
 use super::logged::Mark;
 use super::story::Story;
-use super::table::Table;
+use super::table::captioned::CaptionedTable;
 use super::{logged, timeline, words};
 use crate::plan::CLIENTS;
 
@@ -332,8 +332,8 @@ fn describe_flight(story: &Story<'_>, flight: &Flight<'_>) -> String {
 }
 
 /// Those of the witness, and those that did not fare well.
-fn table(story: &Story<'_>, shown: &[Shown<'_>]) -> Table {
-    let mut table = Table::words(
+fn table(story: &Story<'_>, shown: &[Shown<'_>]) -> CaptionedTable {
+    let mut table = CaptionedTable::words(
         "Messages of the counterexample and messages affected by a fault",
         &["sent", "from", "to", "content", "arrived"],
     );

@@ -7,6 +7,7 @@ use textwrap::{Options, WordSeparator, WordSplitter, wrap};
 use super::document::{Block, Piece, Section, pieces};
 use super::story::Story;
 use super::table::Table;
+use super::table::captioned::CaptionedTable;
 use super::{headline, outline, summary};
 use crate::judge::Overall;
 use crate::untrusted::single_line;
@@ -155,53 +156,41 @@ impl Text {
     }
 
     /// In columns if they fit, the last of them wrapped where that helps, else a row after the other.
-    fn table(&mut self, table: &Table) {
-        let columns = 0..table.head.len();
-        let cell = |cells: &[String], at: usize| cells.get(at).map(|cell| single_line(cell)).unwrap_or_default();
-        let widths: Vec<usize> = columns
-            .map(|at| {
-                let cells = table.rows.iter().map(|row| measure_text_width(&cell(&row.cells, at)));
-                cells.chain([measure_text_width(table.head[at])]).max().unwrap_or(0)
-            })
-            .collect();
+    fn table(&mut self, table: &CaptionedTable) {
+        let Table { head, rows } = table.cells();
+        let escaped = table.cells().map_cells(single_line);
+        let widths = escaped.column_widths();
         self.gap();
         let last = widths.last().copied().unwrap_or(0);
         let others: usize = widths.iter().map(|width| width + 2).sum::<usize>() - last;
         let room = self.paper.width.saturating_sub(others);
         if !table.is_numbers && last > room && room >= self.paper.width / 2 {
-            for row in &table.rows {
-                let cells = row.cells.iter().zip(&widths).take(widths.len() - 1);
+            for row in rows {
+                let cells = row.iter().zip(&widths).take(widths.len() - 1);
                 let padded = cells.map(|(text, width)| {
                     let text = single_line(text);
                     let space = " ".repeat(width.saturating_sub(measure_text_width(&text)));
                     format!("  {text}{space}")
                 });
                 let begins = format!("{}  ", padded.collect::<String>());
-                let text = row.cells.last().map(String::as_str).unwrap_or_default();
+                let text = row.last().map(String::as_str).unwrap_or_default();
                 self.paragraph(text, &begins, &" ".repeat(others));
             }
         } else if others + last <= self.paper.width {
-            let head: Vec<String> = table.head.iter().map(|&head| head.to_owned()).collect();
-            for cells in std::iter::once(&head).chain(table.rows.iter().map(|row| &row.cells)) {
-                let pad = |at: usize, width: usize| {
-                    let text = cell(cells, at);
-                    let space = " ".repeat(width.saturating_sub(measure_text_width(&text)));
-                    if table.is_numbers && at > 0 { format!("  {space}{text}") } else { format!("  {text}{space}") }
-                };
-                let line: String = widths.iter().enumerate().map(|(at, width)| pad(at, *width)).collect();
-                let line = self.with_operations(&line);
+            for line in escaped.aligned_lines(table.is_numbers) {
+                let line = self.with_operations(&format!("  {line}"));
                 self.line(&line);
             }
         } else {
-            for row in &table.rows {
-                let named = table.head.iter().zip(&row.cells).skip(1).filter(|(_, cell)| *cell != "–");
-                let is_pair = table.head.len() == 2;
+            for row in rows {
+                let named = head.iter().zip(row).skip(1).filter(|(_, cell)| *cell != "–");
+                let is_pair = head.len() == 2;
                 let description = named.map(|(head, cell)| match head {
                     _ if is_pair => cell.clone(),
                     question if question.contains(' ') => format!("{question}: {cell}"),
                     word => format!("{word} {cell}"),
                 });
-                let first = row.cells.first().cloned().unwrap_or_default();
+                let first = row.first().cloned().unwrap_or_default();
                 self.paragraph(&format!("{first}: {}", description.collect::<Vec<_>>().join("; ")), "  ", "      ");
             }
         }

@@ -2,7 +2,7 @@
 
 use super::document::Block;
 use super::story::Story;
-use super::table::{Row, Table};
+use super::table::captioned::{CaptionedTable, MarkedRow};
 use super::words;
 use crate::judge::attempted;
 
@@ -40,7 +40,7 @@ const HITS: &[(&str, &str, &str)] = &[
 pub(super) fn blocks(story: &Story<'_>) -> Vec<Block> {
     let mut blocks = vec![Block::Table(run(story))];
     let faults = faults(story);
-    blocks.push(if faults.rows.is_empty() {
+    blocks.push(if faults.is_empty() {
         Block::Text("This run has no faults.".to_owned())
     } else {
         Block::Table(faults)
@@ -49,10 +49,10 @@ pub(super) fn blocks(story: &Story<'_>) -> Vec<Block> {
 }
 
 /// The size of the run.
-fn run(story: &Story<'_>) -> Table {
+fn run(story: &Story<'_>) -> CaptionedTable {
     let (case, results) = (story.case, story.results);
     let hits = results.effects.iter().filter(|effect| effect.is_effective()).count();
-    let mut table = Table::words("Test setup", &["item", "value"]);
+    let mut table = CaptionedTable::words("Test setup", &["item", "value"]);
     let mut row = |name: &str, value: String| table.row([name.to_owned(), words::clipped_to(&value, 300)]);
     row("system", format!("{}: {}", case.system.name, case.system.about));
     row("trade-off", format!("gives up {}", case.system.gives_up));
@@ -88,9 +88,9 @@ fn hit(count: u64, key: &str) -> String {
 }
 
 /// Every fault with what it hit, or with a mark that it hit nothing.
-fn faults(story: &Story<'_>) -> Table {
+fn faults(story: &Story<'_>) -> CaptionedTable {
     let head = ["fault", "from", "to", "description", "effect"];
-    let mut table = Table::words("Faults and their effects", &head);
+    let mut table = CaptionedTable::words("Faults and their effects", &head);
     for (effect, fault) in story.results.effects.iter().zip(story.faults()) {
         let at = |ms: u64| words::at(std::time::Duration::from_millis(ms));
         let (from, to) = effect.window_ms;
@@ -99,10 +99,10 @@ fn faults(story: &Story<'_>) -> Table {
             hits if hits.is_empty() => "no message or operation affected".to_owned(),
             hits => hits.join(", "),
         };
-        table.rows.push(Row {
+        table.push(MarkedRow {
             class: if effect.is_effective() { "" } else { "missed" },
             cells: vec![effect.step.to_string(), at(from), at(to), words::clipped_to(&fault.clause, 200), hit],
-            ..Row::default()
+            ..MarkedRow::default()
         });
     }
     table.at_most(MOST_ROWS)

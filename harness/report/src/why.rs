@@ -6,7 +6,7 @@ use netsplit_runtime::system::Level;
 
 use super::document::Block;
 use super::story::{Fault, Story};
-use super::table::Table;
+use super::table::captioned::CaptionedTable;
 use super::words;
 use crate::judge::Overall;
 use crate::judge::experiment::{Change, Experiment};
@@ -127,7 +127,7 @@ pub(super) fn blocks(story: &Story<'_>) -> Option<Vec<Block>> {
     if experiments.is_empty() {
         return None;
     }
-    let mut table = Table::words("Experiments", &["change", "result"]);
+    let mut table = CaptionedTable::words("Experiments", &["change", "result"]);
     for one in experiments {
         let fault = story.faults().find(|fault| Some(fault.step) == one.step);
         let name = fault.map(|fault| words::clipped(&fault.name)).unwrap_or_default();

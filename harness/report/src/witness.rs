@@ -7,7 +7,7 @@ use netsplit_checker::{Evidence, Operation};
 
 use super::document::{Block, Scope, Section};
 use super::story::Story;
-use super::table::{Row, Table};
+use super::table::captioned::{CaptionedTable, MarkedRow};
 use super::{anomaly, argument, events, headline, orders, space_time, timeline, words};
 
 /// Contradictions that a report tells, the first in full.
@@ -167,13 +167,13 @@ pub(super) fn operations<'s, 'a>(story: &'s Story<'a>, evidence: &Evidence) -> V
 }
 
 /// Their table.
-fn table(evidence: &Evidence, operations: &[&Operation<'_>]) -> Table {
+fn table(evidence: &Evidence, operations: &[&Operation<'_>]) -> CaptionedTable {
     let head = ["operation", "process", "node", "started", "completed", "request", "outcome", "result or error"];
-    let mut table = Table::words("Operations in the counterexample", &head);
+    let mut table = CaptionedTable::words("Operations in the counterexample", &head);
     for operation in operations {
         let is_culprit = evidence.culprit == Some(operation.index());
         let completed = operation.completion.map_or_else(|| "never".to_owned(), |event| words::at(event.time));
-        table.rows.push(Row {
+        table.push(MarkedRow {
             operation: Some(operation.index()),
             class: if is_culprit { "culprit" } else { "" },
             x: None,

@@ -13,9 +13,9 @@ use super::runs::{FILES, REPORT, Run, Runs};
 use crate::capsule;
 use crate::judge::Overall;
 use crate::report::count;
-use crate::report::layout::table::{self, Column};
 use crate::report::layout::{Page, TABLE_SCRIPT};
 use netsplit_compare::comparison::page::ANALYSES;
+use netsplit_report::table::sortable::{self, Column};
 
 /// The name of the index as a file.
 pub const FILE: &str = "index.html";
@@ -117,7 +117,7 @@ pub(super) fn page(root: &Path, runs: &Runs, question: Option<&Question>) -> Str
     let runs_and_columns = html! {
         (all_runs(runs, question))
         h2 #columns { "Column definitions" }
-        (table::legend(COLUMNS))
+        (sortable::legend(COLUMNS))
     };
     let (title, header, main) = if course::is_in(root) {
         let main = html! {
@@ -242,7 +242,7 @@ fn list(runs: &[&Run], question: Option<&Question>) -> Markup {
         div.scroll tabindex="0" role="group" aria-label="Runs" {
             table.numbers.sortable {
                 caption { "Runs" }
-                thead { tr { (table::heads(COLUMNS)) th.words scope="col" { "files" } } }
+                thead { tr { (sortable::heads(COLUMNS)) th.words scope="col" { "files" } } }
                 tbody { @for run in runs { (row(run, is_hidden(run))) } }
             }
         }
@@ -258,7 +258,7 @@ fn row(run: &Run, is_hidden: bool) -> Markup {
     html! {
         tr hidden[is_hidden] class=(run.verdict.word()) data-system=(run.system) data-workload=(run.workload)
             data-nemesis=(run.nemesis) data-verdict=(run.verdict.word()) data-anomaly=(anomalies.join(" ")) {
-            (table::cells(COLUMNS, run, report))
+            (sortable::cells(COLUMNS, run, report))
             td.files { @for (file, name) in FILES.iter().filter(|(file, _)| run.files.contains(file)) {
                 a href=(format!("{}/{file}", link(&run.folder))) download[*file == "capsule.json"] { (name) } " "
             } }

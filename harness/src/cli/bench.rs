@@ -5,8 +5,8 @@ use super::output::say;
 use super::planted_bugs::tell_rows;
 use crate::plan::Config;
 use crate::registry::Registry;
-use netsplit_campaign::table::Table;
 use netsplit_compare::speed::Speed;
+use netsplit_report::table::Table;
 
 /// Arguments of `bench`.
 #[derive(clap::Args)]

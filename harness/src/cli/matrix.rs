@@ -19,11 +19,11 @@ use crate::untrusted::quoted;
 use netsplit_campaign::NotRun;
 use netsplit_campaign::cell::RunSize;
 use netsplit_campaign::jobs::Halted;
-use netsplit_campaign::table::Table;
 use netsplit_compare::comparison::aggregate::Aggregate;
 use netsplit_compare::comparison::{Scope, counterexamples, describe, gallery, literature, messages, page, stored};
 use netsplit_compare::lessons;
 use netsplit_compare::servers::describe as of_servers;
+use netsplit_report::table::Table;
 
 const EXAMPLES: &str = "\
 For a short comparison of a few systems, use `netsplit compare`.

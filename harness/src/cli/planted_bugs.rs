@@ -13,10 +13,10 @@ use super::{Failure, cores, interrupt, make_folder, unwritten};
 use crate::registry::Registry;
 use netsplit_campaign::NotRun;
 use netsplit_campaign::jobs::{Halted, Jobs};
-use netsplit_campaign::table::Table;
 use netsplit_compare::planted_bugs::bugs::{BUGS, Bug};
 use netsplit_compare::planted_bugs::describe;
 use netsplit_compare::planted_bugs::{self, Runs};
+use netsplit_report::table::Table;
 
 const EXAMPLES: &str = "Examples:
   Test each buggy variant with 12 seeds, without shrinking failures:

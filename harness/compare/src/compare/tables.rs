@@ -10,7 +10,7 @@ use crate::comparison::long_partition;
 use crate::comparison::summary::{Entry, Metric, Summary};
 use crate::costs;
 use crate::report::count;
-use netsplit_campaign::table::Table;
+use netsplit_report::table::Table;
 
 const METRICS: [Metric<Profile>; 8] = [
     Metric {

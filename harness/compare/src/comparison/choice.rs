@@ -10,7 +10,7 @@ use super::measure::Share;
 use super::summary::{Entry, Metric, Summary};
 use crate::costs::{self, Costs};
 use crate::registry::Registry;
-use netsplit_campaign::table::Table;
+use netsplit_report::table::Table;
 
 /// A design and the example system that implements it.
 struct Design {

@@ -9,7 +9,7 @@ use crate::report::Frequency;
 use crate::shrink::{Shrunk, Size};
 use netsplit_campaign::cell::Cell;
 use netsplit_campaign::counterexamples;
-use netsplit_campaign::table::{Row, Table};
+use netsplit_report::table::{Row, Table};
 
 /// The folder of the gallery, beside the page.
 pub const FOLDER: &str = "gallery";

@@ -11,9 +11,9 @@ use super::measure::Share;
 use super::summary::Entry;
 use crate::registry::Registry;
 use crate::report::escaped_for_markdown;
-use crate::report::layout::table::Column;
 use netsplit_campaign::statistics::wilson;
-use netsplit_campaign::table::Table;
+use netsplit_report::table::Table;
+use netsplit_report::table::sortable::Column;
 
 /// The columns of the detailed table, except for the counterexample.
 pub const COLUMNS: &[Column<Aggregate>] = &[
@@ -167,13 +167,13 @@ pub fn report(counterexample: &str) -> String {
 
 /// For people: the columns, and a link to the counterexample.
 pub fn people(aggregates: &[Aggregate]) -> Table {
-    let names: Vec<&str> = COLUMNS.iter().map(|column| column.name).chain(["Counterexample"]).collect();
-    let mut table = Table::new(&names);
-    for aggregate in aggregates {
+    let mut table = Table::from_columns(COLUMNS, aggregates);
+    table.head.push("Counterexample".to_owned());
+    for (row, aggregate) in table.rows.iter_mut().zip(aggregates) {
         let found = || if aggregate.first.is_some() { anomaly(aggregate) } else { none() };
         let link = aggregate.counterexample();
         let link = link.map_or_else(found, |link| format!("[{}]({link}/report.md)", anomaly(aggregate)));
-        table.rows.push(COLUMNS.iter().map(|column| (column.text)(aggregate)).chain([link]).collect());
+        row.push(link);
     }
     table
 }

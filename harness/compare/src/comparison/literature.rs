@@ -1,7 +1,7 @@
 //! What the literature says of these systems, and whether the comparison says so too. A difference is reported with its reason.
 
 use crate::registry;
-use netsplit_campaign::table::{Row, Table};
+use netsplit_report::table::{Row, Table};
 
 /// Something that is known of a system, read off the rows of the comparison.
 pub struct Expectation {

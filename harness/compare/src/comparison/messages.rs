@@ -9,7 +9,7 @@ use super::{Scope, workloads};
 use netsplit_campaign::NotRun;
 use netsplit_campaign::cell::{Cell, Draw, RunSize};
 use netsplit_campaign::jobs::{Halted, Jobs};
-use netsplit_campaign::table::Table;
+use netsplit_report::table::Table;
 
 /// The name of the table beside the comparison.
 pub const FILE: &str = "messages.csv";

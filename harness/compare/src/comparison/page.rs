@@ -10,8 +10,9 @@ use super::describe::{COLUMNS, programs, report};
 use super::literature::{Compared, compared};
 use super::messages;
 use crate::registry::Registry;
-use crate::report::layout::{Page, TABLE_SCRIPT, coded, table};
-use netsplit_campaign::table::Table;
+use crate::report::layout::{Page, TABLE_SCRIPT, coded};
+use netsplit_report::table::Table;
+use netsplit_report::table::sortable;
 
 const STYLE: &str = concat!(include_str!("summary.css"), include_str!("page.css"));
 /// Shows the dots of the rows.
@@ -65,7 +66,7 @@ pub fn html_beside(
             (filters())
             (rows(aggregates))
         }
-        details #columns { summary { "Meaning of the columns" } (table::legend(COLUMNS)) }
+        details #columns { summary { "Meaning of the columns" } (sortable::legend(COLUMNS)) }
         h2 #literature { "Agreement with published results" }
         ul { @for known in compared(&programs(aggregates)) { (literature(&known)) } }
     };
@@ -90,7 +91,7 @@ fn rows(aggregates: &[Aggregate]) -> Markup {
         div.scroll tabindex="0" role="group" aria-label="Detailed results" {
             table.numbers.sortable #comparison {
                 caption { "Every system under every fault family" }
-                thead { tr { (table::heads(COLUMNS)) th.words scope="col" { "Counterexample" } } }
+                thead { tr { (sortable::heads(COLUMNS)) th.words scope="col" { "Counterexample" } } }
                 tbody { @for aggregate in aggregates { (row(aggregate)) } }
             }
         }
@@ -108,7 +109,7 @@ pub fn row(aggregate: &Aggregate) -> Markup {
     let found = aggregate.first.as_ref().map_or("", |(_, _, signature)| &signature.anomaly);
     html! {
         tr.culprit[is_broken] data-system=(aggregate.system) data-faults=(aggregate.nemesis) data-broken[is_broken] {
-            (table::cells(COLUMNS, aggregate, None))
+            (sortable::cells(COLUMNS, aggregate, None))
             td { @if let Some(counterexample) = aggregate.counterexample() { a href=(report(&counterexample)) { (found) } } @else if found.is_empty() { "–" } @else { (found) } }
         }
     }

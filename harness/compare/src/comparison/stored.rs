@@ -9,7 +9,7 @@ use super::aggregate::Aggregate;
 use super::measure::{Service, Share};
 use super::rungs::Rungs;
 use crate::judge::signature::Signature;
-use netsplit_campaign::table::{Row, Table};
+use netsplit_report::table::{Row, Table};
 
 const LEVELS: [Level; 7] = [
     Level::Linearizable,
@@ -89,7 +89,7 @@ fn whole(number: f64) -> u64 {
 mod tests {
     use super::aggregates;
     use crate::comparison::describe::programs;
-    use netsplit_campaign::table::Table;
+    use netsplit_report::table::Table;
 
     #[test]
     fn the_committed_table_is_the_same_after_it_was_read() {

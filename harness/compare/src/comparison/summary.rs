@@ -9,7 +9,7 @@ use super::choice::grouped;
 use super::describe::ms;
 use super::measure::Share;
 use crate::costs::Downtime;
-use netsplit_campaign::table::Table;
+use netsplit_report::table::Table;
 
 /// The width that [`Summary::terminal`] stays within.
 const TERMINAL_COLUMNS: usize = 80;

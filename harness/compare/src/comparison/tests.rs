@@ -8,7 +8,7 @@ use super::aggregate::Aggregate;
 use super::measure::Share;
 use super::rungs::{Held, Rungs};
 use super::*;
-use netsplit_campaign::table::Table;
+use netsplit_report::table::Table;
 
 fn compared(system: &str, nemesis: &str, seeds: u64) -> Aggregate {
     let registry = Registry::builtin();

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use super::bugs::{BUGS, Bug};
 use super::{BugResult, MOST_FAULTS, MOST_OPERATIONS, Medians, Witness};
 use netsplit_campaign::statistics::wilson;
-use netsplit_campaign::table::{Row, Table};
+use netsplit_report::table::{Row, Table};
 
 const COLUMNS: [&str; 20] = [
     "bug",

@@ -10,7 +10,7 @@ use crate::costs::{self, Downtime};
 use crate::report::layout::coded;
 use crate::report::{count, escaped_for_markdown};
 use crate::shrink::Size;
-use netsplit_campaign::table::{Row, Table};
+use netsplit_report::table::{Row, Table};
 
 /// The table for other programs, and the page, in the folder of the comparison.
 pub const TABLE: &str = "servers.csv";

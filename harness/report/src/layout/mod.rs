@@ -1,8 +1,6 @@
 //! The shell of every page that netsplit writes: one file that loads nothing, reads without JavaScript, and is safe to open
 //! whatever it shows.
 
-pub mod table;
-
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use maud::{DOCTYPE, Markup, PreEscaped, html};

@@ -16,10 +16,10 @@ use crate::registry::Registry;
 use crate::report::{Frequency, count};
 use crate::shrink::with_experiments;
 use netsplit_campaign::cell::Cell;
-use netsplit_campaign::table::{Row, Table};
 use netsplit_compare::comparison::aggregate::Aggregate;
 use netsplit_compare::comparison::{Scope, counterexamples, describe, messages, stored};
 use netsplit_compare::lessons;
+use netsplit_report::table::{Row, Table};
 
 /// What is committed.
 struct Committed {

@@ -9,9 +9,9 @@ use crate::cli::{Failure, interrupt, make_folder, say, unwritten};
 use crate::cluster::ready_made::ReadyMade;
 use crate::registry::Registry;
 use crate::simulate::require_engine;
-use netsplit_campaign::table::Table;
 use netsplit_compare::servers::describe::{self, PAGE, TABLE};
 use netsplit_compare::servers::{self, Budget, ServerResult};
+use netsplit_report::table::Table;
 
 /// The most seeds of one setting, if nobody says it.
 const SEEDS: u64 = 50;

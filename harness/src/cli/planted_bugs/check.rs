@@ -8,9 +8,9 @@ use crate::cli::bar::with_bar;
 use crate::cli::{Failure, say, say_finding};
 use crate::registry::Registry;
 use netsplit_campaign::NotRun;
-use netsplit_campaign::table::{Row, Table};
 use netsplit_compare::planted_bugs::bugs::Bug;
 use netsplit_compare::planted_bugs::describe;
+use netsplit_report::table::{Row, Table};
 
 /// The exit code is 1 if anything differs.
 pub(super) fn check(arguments: &Arguments, registry: &Registry) -> Result<u8, Failure> {

@@ -1,9 +1,16 @@
-//! A sheet: rows and columns of text, for a terminal, for Markdown, and for other programs.
+//! Tables of text, and their terminal, Markdown and CSV forms.
+//!
+//! [`Table`] is the only type that stores cells. A report adds a caption and links to a table with `CaptionedTable`,
+//! and [`sortable::Column`] describes how to compute a table's cells from typed rows.
 
-use console::{measure_text_width, pad_str};
+pub(crate) mod captioned;
+pub mod sortable;
+
+use console::{Alignment, measure_text_width, pad_str};
 use netsplit_checker::escape;
 
-use crate::report::escaped_for_markdown;
+use crate::escaped_for_markdown;
+use sortable::Column;
 
 /// Its name in version 0.1.0.
 #[deprecated(since = "0.2.0", note = "renamed to `Table`")]
@@ -24,6 +31,15 @@ impl Table {
         Table { head: head.iter().map(|&name| name.to_owned()).collect(), rows: Vec::new() }
     }
 
+    /// Creates a table with one row for each item.
+    pub fn from_columns<T>(columns: &[Column<T>], items: &[T]) -> Table {
+        let row = |item: &T| columns.iter().map(|column| (column.text)(item)).collect();
+        Table {
+            head: columns.iter().map(|column| column.name.to_owned()).collect(),
+            rows: items.iter().map(row).collect(),
+        }
+    }
+
     /// Reads what [`Table::csv`] writes; an `Err` says which line is not of the table.
     pub fn from_csv(text: &str) -> Result<Table, csv::Error> {
         let mut reader = csv::Reader::from_reader(text.as_bytes());
@@ -40,25 +56,50 @@ impl Table {
 
     /// Columns that stand below each other, for a terminal.
     pub fn plain(&self) -> String {
+        self.aligned_lines(false).iter().flat_map(|line| [line.trim_end(), "\n"]).collect()
+    }
+
+    /// Returns the display width of each column, including its heading.
+    pub(crate) fn column_widths(&self) -> Vec<usize> {
         let lines = || std::iter::once(&self.head).chain(&self.rows);
-        let width = |at: usize| lines().map(|line| measure_text_width(&line[at])).max().unwrap_or(0);
-        let widths: Vec<usize> = (0..self.head.len()).map(width).collect();
+        let width =
+            |index: usize| lines().filter_map(|line| line.get(index)).map(|cell| measure_text_width(cell)).max();
+        (0..self.head.len()).map(|index| width(index).unwrap_or(0)).collect()
+    }
+
+    /// Returns the headings and the rows, with each cell padded to the width of its column. If `is_numeric` is true,
+    /// all columns except the first are aligned to the right.
+    pub(crate) fn aligned_lines(&self, is_numeric: bool) -> Vec<String> {
+        let widths = self.column_widths();
         let line = |cells: &Vec<String>| {
-            let padded = cells.iter().zip(&widths);
-            let padded = padded.map(|(cell, width)| pad_str(cell, *width, console::Alignment::Left, None));
-            padded.collect::<Vec<_>>().join("  ").trim_end().to_owned() + "\n"
+            let padded = widths.iter().enumerate().map(|(index, width)| {
+                let alignment = if is_numeric && index > 0 { Alignment::Right } else { Alignment::Left };
+                pad_str(cells.get(index).map_or("", String::as_str), *width, alignment, None)
+            });
+            padded.collect::<Vec<_>>().join("  ")
         };
-        lines().map(line).collect()
+        std::iter::once(&self.head).chain(&self.rows).map(line).collect()
+    }
+
+    /// Returns a copy of the table in which `convert` has been applied to every heading and cell.
+    pub(crate) fn map_cells(&self, convert: fn(&str) -> String) -> Table {
+        let line = |cells: &Vec<String>| cells.iter().map(|cell| convert(cell)).collect();
+        Table { head: line(&self.head), rows: self.rows.iter().map(line).collect() }
     }
 
     /// For Markdown. A cell that consists of one link is kept, so its writer must escape the link's text.
     pub fn markdown(&self) -> String {
-        let cell = |text: &String| {
-            if is_link(text) { text.clone() } else { escaped_for_markdown(text) }
-        };
-        let line = |cells: &Vec<String>| format!("| {} |\n", cells.iter().map(cell).collect::<Vec<_>>().join(" | "));
-        let rule = format!("|{}\n", " --- |".repeat(self.head.len()));
-        line(&self.head) + &rule + &self.rows.iter().map(line).collect::<String>()
+        self.map_cells(|text| if is_link(text) { text.to_owned() } else { escaped_for_markdown(text) })
+            .raw_markdown(false)
+    }
+
+    /// Formats cells that are already escaped as a Markdown table. If `is_numeric` is true, all columns except the
+    /// first are aligned to the right.
+    pub(crate) fn raw_markdown(&self, is_numeric: bool) -> String {
+        let line = |cells: &Vec<String>| format!("| {} |\n", cells.join(" | "));
+        let rule = (0..self.head.len()).map(|index| if is_numeric && index > 0 { " --: |" } else { " --- |" });
+        let rows: String = self.rows.iter().map(line).collect();
+        format!("{}|{}\n{rows}", line(&self.head), rule.collect::<String>())
     }
 
     /// As RFC 4180 has it. Control characters are escaped, and an apostrophe keeps a spreadsheet from evaluating a formula.
