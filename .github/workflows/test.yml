@@ -36,7 +36,16 @@ jobs:
         if: matrix.runner == 'ubuntu-24.04'
         run: sudo .ci/install
       - run: cargo clippy --release --workspace --all-targets --locked -- -D warnings
-      - run: cargo test --release --workspace --locked --no-fail-fast
+      - run: cargo test --workspace --locked --no-fail-fast
+      - name: Run the extended suite
+        if: matrix.runner == 'ubuntu-24.04'
+        run: cargo test --release --workspace --locked --no-fail-fast --test 'extended*'
+      - name: Run the extended tests that need neither Redis nor Chromium
+        if: matrix.runner != 'ubuntu-24.04'
+        run: >-
+          cargo test --release --workspace --locked --no-fail-fast --test 'extended*'
+          -- --skip redis:: --skip browser:: --skip lessons::
+      - run: cargo test --release --locked --no-fail-fast -p netsplit-checker -p netsplit-processes --lib
 
   static:
     runs-on: ubuntu-24.04

@@ -1,7 +1,8 @@
 //! The standard run: 5 nodes, 10 clients, 30 simulated seconds, some 2,000 HTTP operations, 5 ms ticks, partitions and
 //! crashes, history and checks included. Prints its CPU time, and the memory of many runs in one process.
 //!
-//! `cargo bench -p netsplit` takes 50 runs; with `NETSPLIT_BENCH_RUNS=1000` it shows that memory does not grow.
+//! `cargo bench --bench standard_run` takes 50 runs; with `NETSPLIT_BENCH_RUNS=1000` it shows that memory does
+//! not grow.
 
 use std::time::Duration;
 

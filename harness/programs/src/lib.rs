@@ -14,14 +14,8 @@ mod deployment;
 #[path = "../../core/src/fuzz.rs"]
 mod fuzz;
 pub mod maelstrom;
-#[cfg(test)]
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-mod tests;
 
 use netsplit_core::{builtin, dialogue, program_output, recording, unknown, untrusted};
-#[cfg(test)]
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-use netsplit_core::{capsule, judge, pipeline, simulate};
 #[cfg(test)]
 use netsplit_core::{plan, registry};
 #[cfg(test)]

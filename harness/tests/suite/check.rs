@@ -2,7 +2,7 @@
 
 use std::fs;
 use std::io::Write;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Command, Stdio};
 
 use netsplit::capsule::resolve_latest;
@@ -281,27 +281,6 @@ fn a_contested_row_is_told_and_not_scored() {
     assert_eq!(judged("invalid", "ok").0, 1);
     let (code, said) = judged("unknown", "ok");
     assert!(code == 2 && said.contains("not scored") && said.contains("serializable invalid, expected ok"), "{said}");
-}
-
-/// Third-party histories are data of others and not part of this repository.
-fn third_party_manifest() -> Option<PathBuf> {
-    let package = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let beside = ["../../shared", "../../../shared"].map(|shared| package.join(shared).join("histories/public"));
-    let folders = std::env::var_os("NETSPLIT_HISTORIES").map_or_else(|| beside.to_vec(), |named| vec![named.into()]);
-    folders.into_iter().map(|folder| folder.join("manifest.csv")).find(|manifest| manifest.exists())
-}
-
-#[test]
-fn every_scored_row_of_the_third_party_manifest_agrees() {
-    let Some(manifest) = third_party_manifest() else {
-        println!("skipped: no third-party histories");
-        return;
-    };
-    let (code, said) = ended(netsplit().args(["check", "--manifest"]).arg(manifest));
-    let disagree: Vec<&str> = said.lines().filter(|line| line.starts_with("DISAGREE")).collect();
-    // Jepsen calls unseen what that history's only poll shows.
-    let is_theirs = |line: &&str| line.contains("kafka-lost-write-atomic.edn");
-    assert!(code == 1 && disagree.len() == 1 && disagree.iter().all(is_theirs), "{code}: {}", disagree.join("\n"));
 }
 
 #[test]

@@ -58,13 +58,3 @@ fn what_is_no_run_is_wrong_use_and_says_which_file() {
     let stdout = ended_with(64, netsplit().arg("explain").arg(&folder)).stderr;
     assert!(stdout.contains("history.jsonl") && stdout.contains('1'), "{stdout}");
 }
-
-#[test]
-fn an_inconclusive_run_of_the_correct_implementation_is_not_called_a_violation() {
-    let directory = tempfile::tempdir().unwrap();
-    let run = "run supervisor-no-fsync --workload children --nemesis blackout --duration 12s --rate 40 --seed 1545";
-    ended_with(1, netsplit().args(run.split(' ')).arg("--out").arg(directory.path()));
-    let report = directory.path().join("supervisor-no-fsync-children-blackout-1545-shrunk/report.md");
-    let report = std::fs::read_to_string(report).unwrap();
-    assert!(report.contains("its run is inconclusive") && !report.contains("also cause a violation"), "{report}");
-}

@@ -99,3 +99,11 @@ fn links_anchors_and_references_are_recognized() {
     let text = "See harness/docs/config.md#port. Not docs/NAME.md or https://example.com/docs/other.md.";
     assert_eq!(manual_references(text), [("config.md", "port")]);
 }
+
+#[test]
+fn a_page_is_split_into_prose_and_code_blocks() {
+    let page = Page::parse("# Title\n<!-- exit: 1 -->\n```sh\n# comment\n```\n- item\n  ```toml\n  a = 1\n  ```\n");
+    assert_eq!(page.prose, "# Title\n<!-- exit: 1 -->\n- item\n");
+    let blocks = page.blocks.iter().map(|block| (&*block.language, &*block.code, block.line, &*block.directive));
+    assert_eq!(blocks.collect::<Vec<_>>(), [("sh", "# comment\n", 3, "exit: 1"), ("toml", "a = 1\n", 7, "")]);
+}

@@ -4,30 +4,6 @@ use std::fs;
 
 use crate::program::{ended_with, netsplit};
 
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-#[test]
-fn a_container_that_forbids_ptrace_is_recognized() {
-    /// Runs a command under a seccomp filter that makes ptrace (system call 101) fail with the errno in the first argument.
-    const WITHOUT_PTRACE: &str = r#"
-import ctypes, os, struct, sys
-rules = [(0x20, 0, 0, 0), (0x15, 0, 1, 101), (0x06, 0, 0, 0x50000 | int(sys.argv[1])), (0x06, 0, 0, 0x7FFF0000)]
-code = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *rule) for rule in rules))
-prctl, PR_SET_SECCOMP, PR_SET_NO_NEW_PRIVS = ctypes.CDLL(None).prctl, 22, 38
-assert prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0
-assert prctl(PR_SET_SECCOMP, 2, struct.pack("HP", len(rules), ctypes.addressof(code)), 0, 0) == 0
-os.execv(sys.argv[2], sys.argv[2:])
-"#;
-    let directory = tempfile::tempdir().unwrap();
-    let config = concat!(env!("CARGO_MANIFEST_DIR"), "/examples/python-store/netsplit.toml");
-    // Container runtimes deny a system call with EPERM or ENOSYS.
-    for (errno, code, arguments) in [("1", 0, &["doctor"][..]), ("38", 70, &["run", "--cluster", config])] {
-        let mut command = std::process::Command::new("/usr/bin/python3");
-        command.args(["-c", WITHOUT_PTRACE, errno, crate::program::PROGRAM]).args(arguments);
-        let output = ended_with(code, command.current_dir(directory.path())).said();
-        assert!(output.contains("needs ptrace") && output.contains("--real-time"), "{output}");
-    }
-}
-
 #[cfg(not(all(target_os = "linux", target_arch = "x86_64")))]
 #[test]
 fn commands_that_need_the_engine_name_the_alternatives_once() {

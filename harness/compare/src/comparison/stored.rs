@@ -94,10 +94,7 @@ mod tests {
     #[test]
     fn the_committed_table_is_the_same_after_it_was_read() {
         let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../results/matrix.csv");
-        let Ok(text) = std::fs::read_to_string(path) else {
-            eprintln!("skipped: no comparison is committed");
-            return;
-        };
+        let text = std::fs::read_to_string(path).expect("the repository contains the comparison");
         let table = Table::from_csv(&text).expect("it is the table that `netsplit matrix` writes");
         let again = programs(&aggregates(&table));
         for (row, same) in table.rows.iter().zip(&again.rows) {

@@ -45,10 +45,7 @@ fn a_redis_that_syncs_every_second_loses_acknowledged_writes_at_a_power_loss() {
 #[test]
 fn the_comparison_that_is_committed_says_what_the_literature_says_or_why_not() {
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../results/matrix.csv");
-    let Ok(text) = std::fs::read_to_string(path) else {
-        eprintln!("skipped: no comparison is committed");
-        return;
-    };
+    let text = std::fs::read_to_string(path).expect("the repository contains the comparison");
     let all = literature::compared(&Table::from_csv(&text).expect("it is the table that `netsplit matrix` writes"));
     for known in all {
         assert!(known.rows > 0, "no row tests this expectation: {}", known.expectation.says);
@@ -59,10 +56,7 @@ fn the_comparison_that_is_committed_says_what_the_literature_says_or_why_not() {
 #[test]
 fn what_the_committed_gallery_shows_is_explained() {
     let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../results/gallery");
-    let Ok(text) = std::fs::read_to_string(format!("{folder}/gallery.csv")) else {
-        eprintln!("skipped: no gallery is committed");
-        return;
-    };
+    let text = std::fs::read_to_string(format!("{folder}/gallery.csv")).expect("the repository contains the gallery");
     let gallery = Table::from_csv(&text).expect("it is the table that `netsplit matrix` writes");
     let description = |counterexample: &str| {
         std::fs::read_to_string(format!("{folder}/{counterexample}/report.md"))

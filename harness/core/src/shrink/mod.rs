@@ -29,8 +29,6 @@ mod oracle;
 mod passes;
 mod proof;
 mod retimed;
-#[cfg(test)]
-mod tests;
 mod times;
 mod together;
 pub mod work;

@@ -19,7 +19,7 @@ const PER_MESSAGE_EVENT: u64 = 4;
 const PER_HISTORY_EVENT: u64 = 10;
 
 /// Returns the cost of a run. The unit is the cost of advancing one idle host by one tick, which is a few microseconds in a release build.
-pub(super) fn of(trial: &Trial) -> u64 {
+pub fn of(trial: &Trial) -> u64 {
     let Trial { case, recording, .. } = trial;
     let ticks = u64::try_from(recording.simulated.as_millis()).unwrap_or(u64::MAX) / case.tick_ms.max(1);
     PER_RUN

@@ -36,9 +36,6 @@ pub(crate) mod nemesis;
 pub mod program;
 pub(crate) mod services;
 pub(crate) mod speech;
-#[cfg(test)]
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-mod tests;
 mod transactions;
 pub(crate) mod workloads;
 

@@ -1,4 +1,4 @@
-//! Readers on conversations that are written out here. `tests/suite/beam.rs` has Erlang's on real nodes.
+//! Readers on conversations that are written out here. `tests/extended/beam.rs` has Erlang's on real nodes.
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use netsplit_runtime::net::message_log::{Message, MessageEvent};

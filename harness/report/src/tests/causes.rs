@@ -14,7 +14,7 @@ use crate::untrusted;
 #[test]
 fn every_counterexample_comes_about_by_a_way_that_needs_only_its_own_faults() {
     let gallery = Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../../results/gallery"));
-    let Ok(folders) = gallery.read_dir() else { return };
+    let folders = gallery.read_dir().expect("the repository contains the gallery");
     let (mut explained, mut untold) = (0, Vec::new());
     for folder in folders.map(|folder| folder.expect("the gallery is readable").path()).filter(|folder| folder.is_dir())
     {

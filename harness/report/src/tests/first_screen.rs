@@ -47,7 +47,7 @@ fn assert_is_short_and_complete(trial: &Trial) {
 
 #[test]
 fn every_report_of_the_gallery_has_a_short_and_complete_top() {
-    let Ok(entries) = Path::new(ROOT).join("results/gallery").read_dir() else { return };
+    let entries = Path::new(ROOT).join("results/gallery").read_dir().expect("the repository contains the gallery");
     for directory in entries.map(|entry| entry.unwrap().path()).filter(|path| path.is_dir()) {
         let capsule: Capsule = untrusted::json(&directory.join("capsule.json")).unwrap();
         let trial = Trial::of(Case::of(capsule.plan, &Registry::builtin()).unwrap()).unwrap();

@@ -91,10 +91,9 @@ fn run(system: &str, workload: &str, nemesis: &str, seed: u64) -> (String, Strin
 
 #[test]
 fn every_gallery_run_is_described_completely_and_truthfully() {
-    // The published crate does not include the gallery.
-    let Ok(entries) = Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../../results/gallery")).read_dir() else {
-        return;
-    };
+    let entries = Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../../results/gallery"))
+        .read_dir()
+        .expect("the repository contains the gallery");
     let capsules = entries.map(|entry| entry.expect("the gallery is readable").path().join("capsule.json"));
     let cases = capsules.filter(|path| path.is_file()).map(|path| {
         let (_, case) = Capsule::read(&path, &Registry::builtin()).expect("the capsule is valid");

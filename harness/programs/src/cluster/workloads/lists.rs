@@ -55,9 +55,11 @@ impl RequestTable for Lists {
 
 /// Converts a client program's result for a `txn` operation, which is a list of steps, to the value in the history.
 pub(super) fn decode_steps(op: &Op, value: Option<Json>) -> Result<Value, CallError> {
-    let whole = || CallError::Lost("a transaction is answered with all its steps".into());
-    let steps = value.as_ref().and_then(Json::as_array).filter(|steps| steps.len() == op.args.len());
-    let steps = steps.ok_or_else(whole)?.iter().zip(&op.args).map(|(answer, asked)| {
+    let steps = match value {
+        Some(Json::Array(steps)) if steps.len() == op.args.len() => steps,
+        _ => return Err(CallError::Lost("a transaction is answered with all its steps".into())),
+    };
+    let steps = steps.iter().zip(&op.args).map(|(answer, asked)| {
         if asked[0] != "r" {
             return Ok(asked.clone());
         }

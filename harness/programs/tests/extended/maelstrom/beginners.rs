@@ -1,0 +1,68 @@
+//! What somebody does wrong who writes a first node is told in words, with the node's last lines.
+
+use netsplit_checker::Evidence;
+
+use super::{PYTHON, require, run};
+use netsplit_core::pipeline::Trial;
+use netsplit_programs::maelstrom::Maelstrom;
+use netsplit_programs::maelstrom::options::Kind;
+use netsplit_report::Report;
+
+/// The beginning of a node that answers what `answer` says: a body, or nothing.
+const BEGINNING: &str = "
+import json, sys
+def reply(message, **body):
+    body['in_reply_to'] = message['body']['msg_id']
+    print(json.dumps({'src': message['dest'], 'dest': message['src'], 'body': body}), flush=True)
+for line in sys.stdin:
+    message = json.loads(line)
+    body = message['body']
+    print('got', body['type'], file=sys.stderr, flush=True)
+";
+
+/// The first finding of a run whose nodes do this for each message.
+fn first(code: &str) -> Option<Evidence> {
+    let script = format!("{BEGINNING}{code}");
+    let trial = run(Maelstrom::new(Kind::Echo), &[PYTHON, "-c", &script], 0);
+    trial.results.evidence().next().map(|(_, evidence)| evidence.clone())
+}
+
+#[test]
+fn a_crash_is_reported_with_its_whole_stack_trace() {
+    require(PYTHON);
+    let script = "f = lambda n: g(n)\ng = lambda n: f(n - 1) if n else {}['term']\ninput()\nf(2)";
+    let trial = run(Maelstrom::new(Kind::Echo), &[PYTHON, "-c", script], 0);
+    let (_, evidence) = trial.results.evidence().next().expect("the node crashes");
+    let trace: Vec<_> = evidence.steps.iter().skip_while(|step| !step.starts_with("Traceback")).collect();
+    assert!(trace.len() >= 9 && trace[trace.len() - 1] == "KeyError: 'term'", "{evidence:?}");
+    let Trial { case, recording, results } = &trial;
+    let summary = Report { case, recording, results, replay: "", frequency: None }.summary();
+    let frame = "The innermost stack frame is `File \"<string>\", line 2, in <lambda>`.";
+    assert!(summary.iter().any(|(label, line)| *label == "Cause" && line.contains(frame)), "{summary:?}");
+}
+
+#[test]
+fn a_mistake_is_told_in_words_with_the_last_lines_of_the_log() {
+    require(PYTHON);
+    let init = "    if body['type'] == 'init': reply(message, type='init_ok'); continue\n";
+    for (code, kind, said) in [
+        ("    print('hello', flush=True)", "text-on-stdout", "printed `hello` to standard output"),
+        ("    pass", "no-init-ok", "did not respond to `init` within 10 s"),
+        ("    reply(message, type='ok')", "unfit-answer", "expected `init_ok` with `in_reply_to` 1"),
+        (&format!("{init}    pass"), "never-answered", "no `echo` request succeeded"),
+        (&format!("{init}    reply(message, type='echo')"), "unfit-answer", "must have the type `echo_ok`"),
+        (&format!("{init}    reply(message, type='echo_ok')"), "unfit-answer", "must have the same `echo`"),
+        (&format!("{init}    body['nothing']"), "crashed", "KeyError: 'nothing'"),
+        (
+            &format!("{init}    reply(message, type='error', code=13, text='oh no')"),
+            "never-answered",
+            "no `echo` request succeeded",
+        ),
+    ] {
+        let evidence = first(code).expect(kind);
+        assert!(evidence.anomaly == kind && evidence.summary.contains(said), "{said}: {evidence:?}");
+        let details = ["logged: got", "no answer within", "error 13: oh no"];
+        let logged = evidence.steps.iter().any(|step| details.iter().any(|detail| step.contains(detail)));
+        assert!(logged, "{evidence:?}");
+    }
+}

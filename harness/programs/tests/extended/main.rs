@@ -1,0 +1,79 @@
+//! Tests whose nodes are real programs. They fail if a program is missing or tracing is forbidden.
+
+#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
+#![allow(clippy::unwrap_used, reason = "the helper functions are test code too")]
+
+mod connections;
+mod faults;
+mod links;
+mod maelstrom;
+mod monotonic;
+mod redis;
+
+use std::path::Path;
+use std::time::Duration;
+
+use netsplit_nemesis::{Fault, Schedule, Step};
+// These crates register their plugins when they are linked.
+use serde_json::{Value as Json, json};
+use {netsplit_programs as _, netsplit_report as _, netsplit_systems as _};
+
+use netsplit_core::plan::case::Case;
+use netsplit_core::plan::{Config, Plan};
+use netsplit_core::registry::Registry;
+use netsplit_core::simulate::{NoRun, Recording, log, run};
+use netsplit_programs::cluster::ProgramCluster;
+
+/// Panics with an installation hint if a program is missing.
+#[track_caller]
+fn require(program: &str) {
+    assert!(Path::new(program).exists(), "this test needs `{program}`; install it with `.ci/install`");
+}
+
+/// A case of three nodes as a cluster file describes them, with clients for so long. Its main phase begins at once if the
+/// description has no `start`.
+fn case(seconds: u64, schedule: Schedule, described: &Json) -> Case {
+    let mut description = json!({
+        "name": "store",
+        "start": "0s",
+        "registers": { "read": { "get": "/{key}" }, "write": { "put": "/{key}", "body": "{value}" } },
+    });
+    let fields = description.as_object_mut().unwrap();
+    fields.extend(described.as_object().unwrap().clone());
+    let mut cluster: ProgramCluster = serde_json::from_value(description).unwrap();
+    cluster.file = Some(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/extended/main.rs").into());
+    cluster.allow();
+    let registry = Registry::builtin().with_cluster(&cluster);
+    let chosen = Config::first_of(&registry).unwrap();
+    let time_limit = Duration::from_secs(seconds);
+    let config = Config { nemesis: "none".into(), clients: 3, rate: 30, time_limit, ..chosen };
+    let drawn = Case::draw(7, &config, &registry).unwrap();
+    drawn.with(Plan { schedule, ..drawn.plan.clone() }).unwrap()
+}
+
+/// Three nodes that serve registers.
+fn store(seconds: u64, schedule: Schedule) -> Case {
+    case(seconds, schedule, &json!({ "command": SERVES }))
+}
+
+/// The command of a node that serves registers.
+const SERVES: [&str; 4] = [PYTHON, "{here}/store.py", "{n1}", "{name}"];
+
+const PYTHON: &str = "/usr/bin/python3";
+
+/// What the nodes logged, each line after its host.
+fn said(recording: &Recording) -> String {
+    let lines: Vec<String> = log::lines(&recording.log).map(|line| format!("{}: {}\n", line.host, line.text)).collect();
+    lines.concat()
+}
+
+/// A fault for a time.
+fn step(id: u32, at_ms: u64, lasts_ms: u64, fault: Fault) -> Step {
+    Step { id, at_ms, lasts_ms, mid_sync: false, fault }
+}
+
+/// A case of one node of three that does something else than to serve registers, and what is left of its run.
+fn odd_one(code: &str) -> Result<Recording, NoRun> {
+    let nodes = json!({ "n2": { "command": [PYTHON, "-c", code] } });
+    run(&case(3, Vec::new(), &json!({ "command": SERVES, "node": nodes })))
+}

@@ -1,0 +1,42 @@
+//! The extended suite: tests that need installed programs, or that are too slow without optimization.
+//!
+//! A test fails if a program that it needs is missing. See `harness/CONTRIBUTING.md`.
+
+mod accepted;
+mod beam;
+mod browser;
+mod campaign;
+mod canary;
+#[path = "../support/cases.rs"]
+mod cases;
+mod chromium;
+mod claims;
+mod compare;
+mod explain;
+mod interrupt;
+mod invariants;
+mod kept_bug;
+mod lessons;
+mod maelstrom;
+#[path = "../support/markdown.rs"]
+#[expect(dead_code, reason = "the quick suite uses the rest of this file")]
+mod markdown;
+mod matrix;
+mod nightly;
+mod nights;
+mod own_server;
+mod platforms;
+#[path = "../support/program.rs"]
+mod program;
+mod published;
+mod real_programs;
+mod redis;
+mod riak;
+#[path = "../support/schema.rs"]
+mod schema;
+mod scripts;
+mod serve;
+mod shrink;
+mod tutorials;
+
+use cases::draw;

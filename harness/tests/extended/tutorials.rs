@@ -1,0 +1,161 @@
+//! Runs the tutorials of the manual as a reader would.
+//!
+//! Every `sh` block runs in order, starting in an empty directory, with `netsplit` on the PATH and the path of the repository in
+//! `NETSPLIT_SRC`. The working directory carries over from one block to the next. An HTML comment on the line before a block changes
+//! what happens:
+//!
+//! | Comment | Effect |
+//! |---|---|
+//! | `<!-- exit: 1 -->` | The block must exit with this code instead of 0. |
+//! | `<!-- not run: REASON -->` | The block is skipped. |
+//! | `<!-- file: NAME -->` | The block is saved as this file. |
+//! | `<!-- edit: NAME -->` | The block is a diff without headers, and is applied to this file. |
+//! | `<!-- output -->` | The previous command must have printed the text of the block. `...` stands for omitted text. |
+
+#![cfg(unix)]
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::{env, fs};
+
+use tempfile::TempDir;
+
+use crate::markdown::{Page, manual_directory, manual_pages, repository};
+use crate::program::{Ended, PROGRAM, ended};
+
+/// A reader's terminal.
+struct Shell {
+    /// Holds the working directory and netsplit's state directory.
+    root: TempDir,
+    directory: PathBuf,
+}
+
+impl Shell {
+    fn new() -> Shell {
+        let root = tempfile::tempdir().expect("a temporary directory can be created");
+        let directory = root.path().join("tutorial");
+        fs::create_dir(&directory).expect("the directory is writable");
+        Shell { root, directory }
+    }
+
+    fn run(&mut self, script: &str) -> Ended {
+        let inherited = env::var_os("PATH").unwrap_or_default();
+        let path = Path::new(PROGRAM).parent().map(PathBuf::from).into_iter().chain(env::split_paths(&inherited));
+        let last_directory = self.root.path().join("last-directory");
+        let mut command = Command::new("sh");
+        command.args(["-ec", &format!("trap 'pwd >\"$0\"' EXIT\n{script}")]).arg(&last_directory);
+        command.env("PATH", env::join_paths(path).expect("the PATH is valid")).env("NETSPLIT_SRC", repository());
+        let output = ended(command.env("XDG_STATE_HOME", self.root.path()).current_dir(&self.directory));
+        self.directory = fs::read_to_string(last_directory).expect("the shell saved its directory").trim_end().into();
+        output
+    }
+}
+
+/// Applies a diff of one hunk, or returns `None` unless its old lines occur exactly once in `text`.
+fn apply_diff(text: &str, diff: &str) -> Option<String> {
+    let without = |sign: char| -> String {
+        let lines = diff.lines().filter(|line| !line.starts_with(sign));
+        lines.flat_map(|line| [line.get(1..).unwrap_or_default(), "\n"]).collect()
+    };
+    let (old, new) = (without('+'), without('-'));
+    (text.matches(&old).count() == 1).then(|| text.replace(&old, &new))
+}
+
+/// Returns the first part of `excerpt` that is not in `output`. Differences in spacing and line wrapping are ignored.
+fn missing_output(output: &str, excerpt: &str) -> Option<String> {
+    let normalize = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ");
+    let output = normalize(output);
+    excerpt.split("...").map(normalize).find(|part| !output.contains(part))
+}
+
+#[track_caller]
+fn follow(page: &str) {
+    let (mut shell, mut output, mut executed) = (Shell::new(), String::new(), 0);
+    for block in Page::read(&manual_directory().join(page)).blocks {
+        let location = format!("{page}:{}", block.line);
+        match block.directive.split_once(": ").unwrap_or((&block.directive, "")) {
+            ("file", name) => fs::write(shell.directory.join(name), &block.code).expect(&location),
+            ("edit", name) => {
+                let file = shell.directory.join(name);
+                let edited = apply_diff(&fs::read_to_string(&file).expect(&location), &block.code);
+                fs::write(file, edited.unwrap_or_else(|| panic!("{location}: the diff does not apply")))
+                    .expect(&location);
+            }
+            ("output", "") => {
+                let missing = missing_output(&output, &block.code);
+                assert!(missing.is_none(), "{location}: {missing:?} is not in the output:\n{output}");
+            }
+            ("" | "exit", code) if block.language == "sh" => {
+                let expected = if code.is_empty() { 0 } else { code.parse().expect(&location) };
+                let result = shell.run(&block.code);
+                output = result.said();
+                executed += 1;
+                assert_eq!(result.code, expected, "{location}: wrong exit code\n{}\n{output}", block.code);
+            }
+            ("" | "not run", _) => {}
+            _ => panic!("{location}: unknown directive `{}`", block.directive),
+        }
+    }
+    assert!(executed > 0, "{page} has no commands");
+}
+
+/// Follows a tutorial that runs real programs. Panics if one of the programs is missing.
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+#[track_caller]
+fn follow_with(programs: &[&str], page: &str) {
+    let path = env::var_os("PATH").unwrap_or_default();
+    let is_installed = |program: &str| env::split_paths(&path).any(|directory| directory.join(program).is_file());
+    for program in programs {
+        assert!(is_installed(program), "{page} needs `{program}`; install it with `.ci/install`");
+    }
+    follow(page);
+}
+
+#[test]
+fn the_first_run_tutorial_works() {
+    follow("tutorial-first-run.md");
+}
+
+#[test]
+fn the_compare_tutorial_works() {
+    follow("tutorial-compare.md");
+}
+
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+#[test]
+fn the_server_tutorial_works() {
+    follow_with(&["python3"], "tutorial-server.md");
+}
+
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+#[test]
+fn the_application_tutorial_works() {
+    follow_with(&["python3", "redis-server"], "tutorial-application.md");
+}
+
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+#[test]
+fn the_maelstrom_tutorial_works() {
+    follow_with(&["python3"], "tutorial-maelstrom.md");
+}
+
+#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+#[test]
+fn the_elixir_tutorial_works() {
+    follow_with(&["mix", "erlc"], "tutorial-elixir.md");
+}
+
+#[test]
+fn every_tutorial_has_a_test() {
+    let mut untested = manual_pages();
+    untested.retain(|page| page.starts_with("tutorial-") && !include_str!("tutorials.rs").contains(page));
+    assert!(untested.is_empty(), "add a test for {untested:?}");
+}
+
+#[test]
+fn diffs_and_excerpts_must_match() {
+    assert_eq!(apply_diff("a\nb\n\nc\n", " a\n-b\n+x\n\n c\n").as_deref(), Some("a\nx\n\nc\n"));
+    assert_eq!(apply_diff("a\n", "-b\n+x\n"), None);
+    assert_eq!(missing_output("seed 0   valid\n  in 3 s", "seed 0 valid in\n... s"), None);
+    assert_eq!(missing_output("seed 0 valid", "seed ... invalid").as_deref(), Some("invalid"));
+}

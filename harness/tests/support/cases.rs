@@ -1,0 +1,10 @@
+//! Generates test cases for the built-in systems.
+
+use netsplit::plan::Config;
+use netsplit::plan::case::Case;
+use netsplit::registry::Registry;
+
+/// The case of `seed`, with names that netsplit brings.
+pub(crate) fn draw(seed: u64, config: &Config) -> Case {
+    Case::draw(seed, config, &Registry::builtin()).expect("the names are known")
+}
