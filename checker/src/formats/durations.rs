@@ -34,7 +34,8 @@ pub(super) struct Lengths {
 pub(super) fn nanoseconds(text: &str) -> Option<i128> {
     let mut rest = text.trim();
     if let Some((hours, minutes, seconds)) = of_clock(rest) {
-        return Some(decimal(hours, 9)? * 3600 + decimal(minutes, 9)? * 60 + decimal(seconds, 9)?);
+        let (hours, minutes) = (decimal(hours, 9)?.checked_mul(3600)?, decimal(minutes, 9)?.checked_mul(60)?);
+        return hours.checked_add(minutes)?.checked_add(decimal(seconds, 9)?);
     }
     let mut sum = 0_i128;
     while !rest.is_empty() {
@@ -101,6 +102,11 @@ mod tests {
             assert_eq!(nanoseconds(text), Some(expected), "{text}");
         }
         assert_eq!(["", "soon", "3", "3 parsecs", "-3ms"].map(nanoseconds), [None; 5]);
+    }
+
+    #[test]
+    fn rejects_a_duration_that_overflows() {
+        assert_eq!(["1e28:00:00", "0:1e28:00", "4e25:0:1e29"].map(nanoseconds), [None; 3]);
     }
 
     /// The times of the two operations of a table, in nanoseconds from the first on, or the reason.

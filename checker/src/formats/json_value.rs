@@ -56,7 +56,9 @@ fn word(c: &mut Cursor<'_, '_>) -> Result<Value, Problem> {
     }
     if let Some(call) = CALLS.iter().find(|call| !c.escapes && c.rest().starts_with(call.as_bytes())) {
         c.at += call.len();
+        c.enter()?;
         let inner = value(c)?;
+        c.leave();
         if c.peek() == Some(b')') {
             c.at += 1;
             let number = inner.as_text().filter(|_| call.starts_with("Number") || *call == "Long(");
@@ -349,4 +351,17 @@ fn write_number(out: &mut impl Write, number: &str) -> io::Result<()> {
     write!(out, "{{\"{NUMBER}\":")?;
     write_string(out, number)?;
     out.write_all(b"}")
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::formats::{Format, read};
+
+    #[test]
+    fn nested_mongodb_constructors_count_toward_the_depth_limit() {
+        let value = format!("{}1{}", "Long(".repeat(50_000), ")".repeat(50_000));
+        let line = format!(r#"{{"process": 0, "type": "invoke", "f": "write", "value": {value}}}"#);
+        let error = read(line.as_bytes(), Some(Format::Ndjson)).expect_err("the value is nested too deeply");
+        assert!(error.reason.contains("levels deep"), "{error}");
+    }
 }

@@ -82,17 +82,18 @@ impl Checker for Monotonic {
         for ((node, key), shown) in answers(&operations) {
             let stops = self.stops(history, node);
             // An answer may be on its way when its node stops, so an earlier read is forgotten from its invocation on.
-            let same_life = |earlier: &Shown, later: &Shown| {
-                stops.partition_point(|&at| at < earlier.invoked_at)
-                    == stops.partition_point(|&at| at < later.completed_at)
-            };
-            for (rank, read) in shown.iter().enumerate() {
-                let before = shown[..rank].iter().filter(|earlier| earlier.completed_at < read.invoked_at);
-                let Some(highest) =
-                    before.filter(|earlier| same_life(earlier, read)).max_by_key(|earlier| earlier.value)
-                else {
-                    continue;
-                };
+            let life_at = |position: usize| stops.partition_point(|&at| at < position);
+            // For each period between two stops: the completion of each read, and the highest read up to that point.
+            let mut maxima_by_life: BTreeMap<usize, Vec<(usize, &Shown)>> = BTreeMap::new();
+            for read in &shown {
+                let maxima = maxima_by_life.entry(life_at(read.invoked_at)).or_default();
+                let higher = maxima.last().map(|(_, highest)| *highest).filter(|highest| highest.value > read.value);
+                maxima.push((read.completed_at, higher.unwrap_or(read)));
+            }
+            for read in &shown {
+                let maxima = maxima_by_life.get(&life_at(read.completed_at)).map_or(&[][..], Vec::as_slice);
+                let completed_before = maxima.partition_point(|(completed_at, _)| *completed_at < read.invoked_at);
+                let Some((_, highest)) = maxima[..completed_before].last() else { continue };
                 compared = true;
                 if read.value < highest.value {
                     all.push(finding(highest, read, node, key));

@@ -114,8 +114,8 @@ fn survive(bytes: &[u8], format: Option<Format>) -> bool {
     let _ = found.lint();
     let _ = formats::independent::split(found.history.clone());
     let mut written = Vec::new();
-    formats::write(Format::Jsonl, &found.history, &mut written).expect("a written history can be read back");
-    let again = formats::read(&written[..], Some(Format::Jsonl)).expect("writing to a vector cannot fail");
+    formats::write(Format::Jsonl, &found.history, &mut written).expect("writing to a vector cannot fail");
+    let again = formats::read(&written[..], Some(Format::Jsonl)).expect("a written history can be read back");
     assert_eq!(again.history, found.history, "{format:?}: {}", String::from_utf8_lossy(bytes));
     true
 }
