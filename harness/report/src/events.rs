@@ -83,7 +83,7 @@ impl NodeRows {
                 }
                 Source::Hosts(hosts) if includes(hosts) => rows.events.push(row),
                 Source::Message { from, to } if from == node => {
-                    rows.messages.push((row, format!("to {}", to.join(", "))))
+                    rows.messages.push((row, format!("to {}", to.join(", "))));
                 }
                 Source::Message { from, to } if includes(to) => rows.messages.push((row, format!("from {from}"))),
                 Source::Client(_) | Source::Fault { .. } | Source::Hosts(_) | Source::Message { .. } => {}
@@ -315,7 +315,7 @@ fn of_messages(story: &Story<'_>, names: &BTreeSet<String>, from: Duration, to: 
         let same = (flight.from, flight.sent, text.clone());
         match events.last_mut() {
             Some(Event { who: Source::Message { to: receivers, .. }, .. }) if last.as_ref() == Some(&same) => {
-                receivers.push(ends[1].to_owned())
+                receivers.push(ends[1].to_owned());
             }
             _ => events.push(Event {
                 at: flight.sent,

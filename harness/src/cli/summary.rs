@@ -111,7 +111,7 @@ pub(super) fn print_summary(Trial { case, recording, results }: &Trial, evidence
         Some(evidence) if output::is_verbose() => tell_evidence(evidence),
         // The steps of a crash or a protocol error quote the program's output, which the summary does not include.
         Some(evidence) if evidence.operations.is_empty() && case.settings().has_unstructured_logs => {
-            tell_steps(evidence)
+            tell_steps(evidence);
         }
         _ => {}
     }

@@ -41,6 +41,7 @@ pub struct Login {
 
 impl Login {
     /// Fills the unset keys from `defaults`.
+    #[must_use]
     pub fn or(self, defaults: &Login) -> Login {
         let Login { user, password, database } = defaults.clone();
         Login { user: self.user.or(user), password: self.password.or(password), database: self.database.or(database) }

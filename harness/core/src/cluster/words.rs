@@ -21,11 +21,13 @@ impl<P> Words<P> {
     }
 
     /// Changes some of the words.
+    #[must_use]
     pub fn map(self, change: impl FnMut(Template<P>) -> Template<P>) -> Words<P> {
         Words(self.0.into_iter().map(change).collect())
     }
 
     /// Puts other words in the place of some.
+    #[must_use]
     pub fn flat_map(self, change: impl FnMut(Template<P>) -> Vec<Template<P>>) -> Words<P> {
         Words(self.0.into_iter().flat_map(change).collect())
     }

@@ -101,6 +101,7 @@ impl Config {
 
     /// With the clients and the rate that `seed` has where nobody names them.
     #[doc(hidden)]
+    #[must_use]
     pub fn with_load_of(self, seed: u64, registry: &Registry) -> Config {
         let usual = Config::default();
         let usual = (usual.clients, usual.rate);

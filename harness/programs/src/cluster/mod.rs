@@ -78,7 +78,6 @@ pub use real_time::NO_REPLAY;
 /// A borrowed [`ProgramCluster`] with the methods that validate it and run its programs.
 ///
 /// `netsplit-core` defines `ProgramCluster`, so this crate cannot add methods to that type directly.
-#[derive(Clone, Copy)]
 pub(crate) struct ClusterView<'c>(pub(crate) &'c ProgramCluster);
 
 impl Deref for ClusterView<'_> {

@@ -77,7 +77,7 @@ impl Deployment for Described<'_> {
     }
 
     fn programs(&self, run: &Size<'_>) -> Result<Option<Installed>, NotAllowed> {
-        let cluster = self.0;
+        let cluster = &self.0;
         cluster.check_allowed()?;
         let mounts = cluster.mounts(run.plan_format);
         let values = Run { nodes: run.nodes, seed: run.seed, here: &mounts.path_in_node(cluster.here()) };

@@ -6,7 +6,6 @@ use netsplit_checker::{Operation, Outcome};
 
 use crate::capsule::Capsule;
 use crate::document::{Piece, pieces};
-use crate::document::{Piece, pieces};
 use crate::pipeline::Trial;
 use crate::plan::Config;
 use crate::plan::case::Case;

@@ -84,8 +84,8 @@ fn nodes_that_stop_at_the_same_time_are_named_together() {
     case.plan.schedule = vec![Step { id: 1, at_ms, lasts_ms: 100, mid_sync: false, fault }];
     let Trial { case, recording, results } = &Trial::of(case).unwrap();
     let lines = Report { case, recording, results, replay: "", frequency: None }.summary();
-    let (_, cause) = lines.iter().find(|(label, _)| *label == "Cause").unwrap();
-    assert!(cause.contains("n1, n2, n3, n4 and n5 went down. No other running node had the write."), "{cause}");
+    let (_, text) = lines.iter().find(|(label, _)| *label == "Cause").unwrap();
+    assert!(text.contains("n1, n2, n3, n4 and n5 went down. No other running node had the write."), "{text}");
 }
 
 #[test]
