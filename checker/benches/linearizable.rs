@@ -14,7 +14,7 @@ use netsplit_checker::{History, Verdict, formats};
 #[path = "drawn/register.rs"]
 mod register;
 
-use register::Plan;
+use register::HistoryConfig;
 
 #[expect(clippy::disallowed_methods, reason = "a benchmark reads the real clock")]
 fn now() -> Instant {
@@ -22,21 +22,21 @@ fn now() -> Instant {
 }
 
 /// The best of some, for the first touches memory that the others find, and a busy machine makes any of them slow.
-fn run(engine: Engine, limits: Limits, model: &str, init: &str, history: &History) -> (Duration, String) {
+fn time_check(engine: Engine, limits: Limits, model: &str, init: &str, history: &History) -> (Duration, String) {
     let options = Options { engine, limits, ..Options::default() };
     let checker = by_name(model, Some(init), options).expect("a known model");
-    let (mut best, begun) = (Duration::MAX, now());
+    let (mut best, bench_start) = (Duration::MAX, now());
     loop {
         let started = now();
         let verdict = checker.check(history);
         best = best.min(started.elapsed());
-        if begun.elapsed() > Duration::from_millis(1500) {
-            return (best, in_a_word(&verdict));
+        if bench_start.elapsed() > Duration::from_millis(1500) {
+            return (best, format_verdict(&verdict));
         }
     }
 }
 
-fn in_a_word(verdict: &Verdict) -> String {
+fn format_verdict(verdict: &Verdict) -> String {
     match verdict {
         Verdict::Valid { .. } => "valid".to_owned(),
         Verdict::Unknown(cause) => format!("unknown: {cause}"),
@@ -54,41 +54,41 @@ fn peak_memory() -> String {
 /// A row of the table. porcupine-rs' come last: a search of its that is given up goes on in its thread.
 struct Row {
     name: &'static str,
-    bar: &'static str,
+    target: &'static str,
     engine: Engine,
     limits: Limits,
-    plan: Plan,
-    porcupine: bool,
+    plan: HistoryConfig,
+    compare_with_porcupine: bool,
 }
 
 impl Row {
-    fn own(&self) {
-        let history = self.plan.draw();
-        let before = peak_memory();
-        let (took, verdict) = run(self.engine, self.limits, "register", "0", &history);
-        let (name, bar) = (self.name, self.bar);
+    fn bench_builtin(&self) {
+        let history = self.plan.generate();
+        let memory_before = peak_memory();
+        let (elapsed, verdict) = time_check(self.engine, self.limits, "register", "0", &history);
+        let (name, target) = (self.name, self.target);
         println!(
-            "{name:<50} {:>10.3} ms  {verdict} (bar {bar}; peak memory {before} -> {})",
-            millis(took),
+            "{name:<50} {:>10.3} ms  {verdict} (bar {target}; peak memory {memory_before} -> {})",
+            millis(elapsed),
             peak_memory()
         );
     }
 
-    fn porcupine(&self) {
+    fn bench_porcupine(&self) {
         let limits = Limits { time: Duration::from_secs(10), ..self.limits };
-        let (took, verdict) = run(Engine::Porcupine, limits, "register", "0", &self.plan.draw());
-        println!("porcupine-rs: {:<36} {:>10.3} ms  {verdict}", self.name, millis(took));
+        let (elapsed, verdict) = time_check(Engine::Porcupine, limits, "register", "0", &self.plan.generate());
+        println!("porcupine-rs: {:<36} {:>10.3} ms  {verdict}", self.name, millis(elapsed));
     }
 }
 
-fn millis(took: Duration) -> f64 {
-    took.as_secs_f64() * 1e3
+fn millis(duration: Duration) -> f64 {
+    duration.as_secs_f64() * 1e3
 }
 
-fn etcd_logs() {
-    let beside = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../shared/histories/public");
-    let folder = std::env::var_os("NETSPLIT_HISTORIES").map_or(beside, PathBuf::from).join("porcupine-etcd");
-    let Ok(files) = std::fs::read_dir(&folder) else {
+fn bench_etcd_logs() {
+    let default_dir = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../shared/histories/public");
+    let dir = std::env::var_os("NETSPLIT_HISTORIES").map_or(default_dir, PathBuf::from).join("porcupine-etcd");
+    let Ok(files) = std::fs::read_dir(&dir) else {
         println!("etcd logs: skipped because they are not installed");
         return;
     };
@@ -103,45 +103,65 @@ fn etcd_logs() {
         let options = Options { engine, limits, ..Options::default() };
         let checker = by_name("cas-register", Some("nil"), options).expect("a known model");
         let started = now();
-        let invalid = histories.iter().filter(|history| checker.check(history).is_invalid()).count();
-        let took = millis(started.elapsed());
-        println!("etcd logs, {} of them, {name:<28} {took:>10.3} ms  {invalid} invalid", histories.len());
+        let invalid_count = histories.iter().filter(|history| checker.check(history).is_invalid()).count();
+        let elapsed_ms = millis(started.elapsed());
+        println!("etcd logs, {} of them, {name:<28} {elapsed_ms:>10.3} ms  {invalid_count} invalid", histories.len());
     }
 }
 
 fn main() {
-    let usual = Limits::default();
-    let plan = Plan { operations: 1000, clients: 20, keys: 1, pending_permille: 0, stale_at: None, repeat: false };
-    let row = |name, bar, engine, limits, plan| Row { name, bar, engine, limits, plan, porcupine: false };
-    let beside = |row: Row| Row { porcupine: true, ..row };
-    let pending = Plan { operations: 10_000, pending_permille: 180, ..plan };
-    let keys = Plan { operations: 800_000, keys: 40_000, ..plan };
-    let general = Plan { operations: 100_000, clients: 5, ..plan };
-    let general_stale = Plan { stale_at: Some(50_000), ..general };
-    let million = Plan { operations: 1_000_000, ..plan };
-    let million_stale = Plan { stale_at: Some(500_000), ..million };
-    let hard = Plan { pending_permille: 400, stale_at: Some(9_000), repeat: true, ..pending };
-    let time = Limits { time: Duration::from_millis(500), ..usual };
-    let bytes = Limits { bytes: 16 << 20, ..usual };
-    let states = Limits { states: 10_000, ..usual };
+    let default_limits = Limits::default();
+    let plan = HistoryConfig {
+        operations: 1000,
+        clients: 20,
+        keys: 1,
+        pending_permille: 0,
+        stale_at: None,
+        repeat_values: false,
+    };
+    let row =
+        |name, target, engine, limits, plan| Row { name, target, engine, limits, plan, compare_with_porcupine: false };
+    let with_porcupine = |row: Row| Row { compare_with_porcupine: true, ..row };
+    let pending = HistoryConfig { operations: 10_000, pending_permille: 180, ..plan };
+    let keys = HistoryConfig { operations: 800_000, keys: 40_000, ..plan };
+    let general = HistoryConfig { operations: 100_000, clients: 5, ..plan };
+    let general_stale = HistoryConfig { stale_at: Some(50_000), ..general };
+    let million = HistoryConfig { operations: 1_000_000, ..plan };
+    let million_stale = HistoryConfig { stale_at: Some(500_000), ..million };
+    let hard = HistoryConfig { pending_permille: 400, stale_at: Some(9_000), repeat_values: true, ..pending };
+    let time_limit = Limits { time: Duration::from_millis(500), ..default_limits };
+    let memory_limit = Limits { bytes: 16 << 20, ..default_limits };
+    let state_limit = Limits { states: 10_000, ..default_limits };
     let rows = [
-        beside(row("register, 1,000 operations, 20 clients", "1 ms", Engine::Own, usual, plan)),
-        beside(row("register, 10,000 operations, 900 pending writes", "5 ms", Engine::Own, usual, pending)),
-        row("bounded by 500 ms", "600 ms", Engine::General, time, hard),
-        row("bounded by 16 MB", "16 MB", Engine::General, bytes, hard),
-        row("bounded by 10,000 states", "", Engine::General, states, hard),
-        beside(row("general, 100,000 operations, 5 clients", "200 ms", Engine::General, usual, general)),
-        beside(row("general, one stale read", "600 ms", Engine::General, usual, general_stale)),
-        row("register, 40,000 keys of 20 operations", "100 ms", Engine::Own, usual, keys),
-        row("register, 1,000,000 operations, 20 clients", "150 ms", Engine::Own, usual, million),
-        row("register, one stale read", "150 ms", Engine::Own, usual, million_stale),
+        with_porcupine(row("register, 1,000 operations, 20 clients", "1 ms", Engine::Own, default_limits, plan)),
+        with_porcupine(row(
+            "register, 10,000 operations, 900 pending writes",
+            "5 ms",
+            Engine::Own,
+            default_limits,
+            pending,
+        )),
+        row("bounded by 500 ms", "600 ms", Engine::General, time_limit, hard),
+        row("bounded by 16 MB", "16 MB", Engine::General, memory_limit, hard),
+        row("bounded by 10,000 states", "", Engine::General, state_limit, hard),
+        with_porcupine(row(
+            "general, 100,000 operations, 5 clients",
+            "200 ms",
+            Engine::General,
+            default_limits,
+            general,
+        )),
+        with_porcupine(row("general, one stale read", "600 ms", Engine::General, default_limits, general_stale)),
+        row("register, 40,000 keys of 20 operations", "100 ms", Engine::Own, default_limits, keys),
+        row("register, 1,000,000 operations, 20 clients", "150 ms", Engine::Own, default_limits, million),
+        row("register, one stale read", "150 ms", Engine::Own, default_limits, million_stale),
     ];
     // cargo itself adds `--bench`
-    let words: Vec<String> = std::env::args().skip(1).filter(|word| !word.starts_with("--")).collect();
-    let wanted = |name: &str| words.is_empty() || words.iter().any(|word| name.contains(word.as_str()));
-    if wanted("etcd logs") {
-        etcd_logs();
+    let filters: Vec<String> = std::env::args().skip(1).filter(|word| !word.starts_with("--")).collect();
+    let is_selected = |name: &str| filters.is_empty() || filters.iter().any(|word| name.contains(word.as_str()));
+    if is_selected("etcd logs") {
+        bench_etcd_logs();
     }
-    rows.iter().filter(|row| wanted(row.name)).for_each(Row::own);
-    rows.iter().filter(|row| row.porcupine && wanted(row.name)).for_each(Row::porcupine);
+    rows.iter().filter(|row| is_selected(row.name)).for_each(Row::bench_builtin);
+    rows.iter().filter(|row| row.compare_with_porcupine && is_selected(row.name)).for_each(Row::bench_porcupine);
 }

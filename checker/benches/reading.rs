@@ -13,7 +13,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use cpu_time::ProcessTime;
-use netsplit_checker::formats::{self, Format, Limits, Unpacking};
+use netsplit_checker::formats::{self, DecompressionLimits, Format, Limits};
 use netsplit_checker::models::Options;
 use netsplit_checker::{Actor, Event, History, Kind, Value, judge};
 
@@ -21,11 +21,11 @@ use netsplit_checker::{Actor, Event, History, Kind, Value, judge};
 mod register;
 
 /// Turns of two programs on one file; the median is printed.
-const TURNS: usize = 5;
+const ROUNDS: usize = 5;
 
 /// A set to which elements are added and which is then polled.
-fn polled_set(elements: i64, polls: usize) -> History {
-    let all = Value::list((0..elements).map(Value::Int));
+fn polled_set_history(elements: i64, polls: usize) -> History {
+    let full_set = Value::list((0..elements).map(Value::Int));
     let mut events = Vec::new();
     let mut push = |process, kind, f: &str, value| {
         let (index, f) = (events.len() as u64, Arc::from(f));
@@ -38,36 +38,36 @@ fn polled_set(elements: i64, polls: usize) -> History {
     }
     for _ in 0..polls {
         push(1, Kind::Invoke, "read", Value::Nil);
-        push(1, Kind::Ok, "read", all.clone());
+        push(1, Kind::Ok, "read", full_set.clone());
     }
     History { events }
 }
 
 /// The operations as a script writes them: a row for each, with its start and end.
-fn table(history: &History) -> Vec<u8> {
+fn to_csv_table(history: &History) -> Vec<u8> {
     let mut rows = b"start,end,client,op,key,value\n".to_vec();
     for operation in history.operations().expect("the history was generated with paired events") {
-        let (begun, ended) = (operation.invoked_at, operation.completed_at.expect("all operations completed"));
-        let (event, seen) = (operation.invocation, &history.events[ended].value);
-        let [key, seen] = [&event.key, seen].map(|value| value.to_string().replace("nil", "").replace('"', ""));
-        writeln!(rows, "{begun},{ended},{},{},{key},{seen}", operation.process(), event.f)
+        let (start, end) = (operation.invoked_at, operation.completed_at.expect("all operations completed"));
+        let (event, result) = (operation.invocation, &history.events[end].value);
+        let [key, result] = [&event.key, result].map(|value| value.to_string().replace("nil", "").replace('"', ""));
+        writeln!(rows, "{start},{end},{},{},{key},{result}", operation.process(), event.f)
             .expect("writing to a vector cannot fail");
     }
     rows
 }
 
 /// Transactions of one append and one read of the same list, which is left after 32 of them.
-fn transactions(count: i64) -> Vec<u8> {
+fn list_append_edn(count: i64) -> Vec<u8> {
     let mut lines = Vec::new();
     let mut list = String::new();
     for number in 0..count {
         let (key, element) = (number / 32, number % 32);
         list = if element == 0 { "0".to_owned() } else { format!("{list} {element}") };
-        for (kind, seen) in [("invoke", "nil".to_owned()), ("ok", format!("[{list}]"))] {
+        for (kind, read_value) in [("invoke", "nil".to_owned()), ("ok", format!("[{list}]"))] {
             let process = number % 20;
             writeln!(
                 lines,
-                "{{:process {process}, :type :{kind}, :f :txn, :value [[:append {key} {element}] [:r {key} {seen}]]}}"
+                "{{:process {process}, :type :{kind}, :f :txn, :value [[:append {key} {element}] [:r {key} {read_value}]]}}"
             )
             .expect("writing to a vector cannot fail");
         }
@@ -75,32 +75,32 @@ fn transactions(count: i64) -> Vec<u8> {
     lines
 }
 
-fn millis(took: Duration) -> f64 {
-    took.as_secs_f64() * 1e3
+fn millis(duration: Duration) -> f64 {
+    duration.as_secs_f64() * 1e3
 }
 
-fn in_this_process(name: &str, model: &str, format: Format, bytes: &[u8]) {
+fn bench_in_process(name: &str, model: &str, format: Format, bytes: &[u8]) {
     let limits = Limits { memory_bytes: u64::MAX, ..Limits::default() };
     let started = ProcessTime::now();
-    let read = formats::read_within(bytes, Some(format), limits).expect("the history was just written").history;
-    let took_to_read = started.elapsed();
-    let verdict = judge::judge(model, None, &read, Options::default()).expect("a known model").verdict;
-    let whole = started.elapsed();
-    drop(read);
+    let history = formats::read_with_limits(bytes, Some(format), limits).expect("the history was just written").history;
+    let read_time = started.elapsed();
+    let verdict = judge::judge(model, None, &history, Options::default()).expect("a known model").verdict;
+    let total_time = started.elapsed();
+    drop(history);
     let started = ProcessTime::now();
-    let plain = formats::read_plain(bytes, Some(format), limits, Unpacking::default())
+    let compact_history = formats::read_plain(bytes, Some(format), limits, DecompressionLimits::default())
         .expect("the history supports the fast reader");
-    let took_to_read_plain = started.elapsed();
-    let same = netsplit_checker::compact::judge(model, None, &plain, Options::default())
+    let fast_read_time = started.elapsed();
+    let fast_result = netsplit_checker::compact::judge(model, None, &compact_history, Options::default())
         .expect("the history supports the fast reader");
-    let plainly = started.elapsed();
-    assert_eq!(verdict, same.verdict);
+    let fast_total_time = started.elapsed();
+    assert_eq!(verdict, fast_result.verdict);
     println!(
         "{name:<42} {format:<6} {:>8.0} ms ({:>8.0} ms reading); fast reader {:>6.0} ms ({:>6.0} ms reading)",
-        millis(whole),
-        millis(took_to_read),
-        millis(plainly),
-        millis(took_to_read_plain),
+        millis(total_time),
+        millis(read_time),
+        millis(fast_total_time),
+        millis(fast_read_time),
     );
 }
 
@@ -108,90 +108,91 @@ fn in_this_process(name: &str, model: &str, format: Format, bytes: &[u8]) {
 type Cost = (Duration, u64);
 
 /// What a program needs to judge a file.
-fn run(program: &Path, model: &str, file: &Path) -> Cost {
-    let before = time_of_children();
+fn measure_program(program: &Path, model: &str, file: &Path) -> Cost {
+    let cpu_time_before = children_cpu_time();
     let mut child = Command::new(program)
         .args(["check", "--model", model])
         .arg(file)
         .stdout(Stdio::null())
         .spawn()
         .expect("the environment variable names a program");
-    let mut most = 0;
+    let mut peak_kib = 0;
     while child.try_wait().expect("the output comes from this benchmark").is_none() {
         let status = std::fs::read_to_string(format!("/proc/{}/status", child.id())).unwrap_or_default();
         let line = status.lines().find_map(|line| line.strip_prefix("VmHWM:"));
-        most = most.max(line.and_then(|line| line.trim().trim_end_matches(" kB").parse().ok()).unwrap_or(0));
+        peak_kib = peak_kib.max(line.and_then(|line| line.trim().trim_end_matches(" kB").parse().ok()).unwrap_or(0));
         std::thread::sleep(Duration::from_millis(2));
     }
-    (time_of_children().saturating_sub(before), most)
+    (children_cpu_time().saturating_sub(cpu_time_before), peak_kib)
 }
 
 /// What the children that have ended took: the kernel counts it in hundredths of a second.
-fn time_of_children() -> Duration {
+fn children_cpu_time() -> Duration {
     let stat = std::fs::read_to_string("/proc/self/stat").unwrap_or_default();
     let fields = stat.rsplit_once(')').map_or("", |(_, fields)| fields).split_ascii_whitespace();
     Duration::from_millis(fields.skip(13).take(2).filter_map(|ticks| ticks.parse::<u64>().ok()).sum::<u64>() * 10)
 }
 
-fn beside(old: &Path, new: &Path, model: &str, file: &Path) {
-    let median = |mut turns: Vec<f64>| {
-        turns.sort_by(f64::total_cmp);
-        turns[turns.len() / 2]
+fn compare_programs(old: &Path, new: &Path, model: &str, file: &Path) {
+    let median = |mut samples: Vec<f64>| {
+        samples.sort_by(f64::total_cmp);
+        samples[samples.len() / 2]
     };
-    let turns: Vec<_> = (0..TURNS).map(|_| (run(old, model, file), run(new, model, file))).collect();
-    let seconds = |side: &dyn Fn(&(Cost, Cost)) -> f64| median(turns.iter().map(side).collect());
+    let samples: Vec<_> =
+        (0..ROUNDS).map(|_| (measure_program(old, model, file), measure_program(new, model, file))).collect();
+    let median_of = |metric: &dyn Fn(&(Cost, Cost)) -> f64| median(samples.iter().map(metric).collect());
     println!(
         "{:<42} old {:.2} s, new {:.2} s, {:.1} times as fast; peak memory {:.0} and {:.0} MiB",
         file.file_name().unwrap_or_default().to_string_lossy(),
-        seconds(&|(old, _)| old.0.as_secs_f64()),
-        seconds(&|(_, new)| new.0.as_secs_f64()),
-        seconds(&|(old, new)| old.0.as_secs_f64() / new.0.as_secs_f64().max(0.01)),
-        seconds(&|(old, _)| f64::from(u32::try_from(old.1 >> 10).unwrap_or(0))),
-        seconds(&|(_, new)| f64::from(u32::try_from(new.1 >> 10).unwrap_or(0))),
+        median_of(&|(old, _)| old.0.as_secs_f64()),
+        median_of(&|(_, new)| new.0.as_secs_f64()),
+        median_of(&|(old, new)| old.0.as_secs_f64() / new.0.as_secs_f64().max(0.01)),
+        median_of(&|(old, _)| f64::from(u32::try_from(old.1 >> 10).unwrap_or(0))),
+        median_of(&|(_, new)| f64::from(u32::try_from(new.1 >> 10).unwrap_or(0))),
     );
 }
 
 fn main() {
-    let plan = register::Plan {
+    let plan = register::HistoryConfig {
         operations: 1_000_000,
         clients: 20,
         keys: 1,
         pending_permille: 0,
         stale_at: None,
-        repeat: false,
+        repeat_values: false,
     };
-    let keys = register::Plan { keys: 5_000, ..plan };
+    let keys = register::HistoryConfig { keys: 5_000, ..plan };
     let programs = ["NETSPLIT_OLD", "NETSPLIT_NEW"].map(|name| std::env::var_os(name).map(PathBuf::from));
-    let folder = tempfile::tempdir().expect("the temporary directory is writable");
+    let dir = tempfile::tempdir().expect("the temporary directory is writable");
     let histories: [(&str, &str, &dyn Fn() -> History); 3] = [
-        ("register, 1,000,000 operations", "register", &|| plan.draw()),
-        ("register, 1,000,000 on 5,000 keys", "register", &|| keys.draw()),
-        ("set of 100,000, polled 500 times", "set-full", &|| polled_set(100_000, 500)),
+        ("register, 1,000,000 operations", "register", &|| plan.generate()),
+        ("register, 1,000,000 on 5,000 keys", "register", &|| keys.generate()),
+        ("set of 100,000, polled 500 times", "set-full", &|| polled_set_history(100_000, 500)),
     ];
     // cargo itself adds `--bench`
-    let words: Vec<String> = std::env::args().skip(1).filter(|word| !word.starts_with("--")).collect();
-    let wanted = |name: &str| words.is_empty() || words.iter().any(|word| name.contains(word.as_str()));
-    for (name, model, draw) in histories.into_iter().filter(|(name, ..)| wanted(name)) {
+    let filters: Vec<String> = std::env::args().skip(1).filter(|word| !word.starts_with("--")).collect();
+    let is_selected = |name: &str| filters.is_empty() || filters.iter().any(|word| name.contains(word.as_str()));
+    for (name, model, generate_history) in histories.into_iter().filter(|(name, ..)| is_selected(name)) {
         for format in [Format::Jsonl, Format::Edn] {
             let mut bytes = Vec::new();
-            formats::write(format, &draw(), &mut bytes).expect("writing to a vector cannot fail");
-            in_this_process(name, model, format, &bytes);
+            formats::write(format, &generate_history(), &mut bytes).expect("writing to a vector cannot fail");
+            bench_in_process(name, model, format, &bytes);
             if let [Some(old), Some(new)] = &programs {
-                let file = folder.path().join(format!("{name}.{format}"));
+                let file = dir.path().join(format!("{name}.{format}"));
                 std::fs::write(&file, &bytes).expect("the file can be written");
                 drop(bytes);
-                beside(old, new, model, &file);
+                compare_programs(old, new, model, &file);
             }
         }
     }
     let [Some(old), Some(new)] = &programs else { return };
-    let judge_file = |name: &str, model: &str, bytes: &dyn Fn() -> Vec<u8>| {
-        if wanted(name) {
-            let file = folder.path().join(name);
+    let compare_on_file = |name: &str, model: &str, bytes: &dyn Fn() -> Vec<u8>| {
+        if is_selected(name) {
+            let file = dir.path().join(name);
             std::fs::write(&file, bytes()).expect("the file can be written");
-            beside(old, new, model, &file);
+            compare_programs(old, new, model, &file);
         }
     };
-    judge_file("a table of 1,000,000 on 5,000 keys.csv", "register", &|| table(&keys.draw()));
-    judge_file("1,000,000 transactions on lists.edn", "list-append", &|| transactions(1_000_000));
+    compare_on_file("a table of 1,000,000 on 5,000 keys.csv", "register", &|| to_csv_table(&keys.generate()));
+    compare_on_file("1,000,000 transactions on lists.edn", "list-append", &|| list_append_edn(1_000_000));
 }

@@ -13,8 +13,8 @@ pub use crate::txn::{bank, causal_reverse, long_fork, swap};
 
 /// Compact histories and their verdicts.
 pub mod compact {
-    pub use crate::history::compact::{Compact, HistorySize, HistorySize as Size};
-    pub use crate::judge::compact::{judge, judges, remark};
+    pub use crate::history::compact::{CompactHistory as Compact, HistorySize, HistorySize as Size};
+    pub use crate::judge::compact::{assumption_warning as remark, judge, supports_model as judges};
 }
 
 /// Earlier names in `linearizable`.
@@ -32,4 +32,163 @@ pub(crate) mod models_aliases {
 /// Earlier names in `models::register`.
 pub(crate) mod register_aliases {
     pub use crate::linearizable::{cas_register, claim, register};
+}
+
+/// Old names of items in `crate`.
+pub(crate) mod in_root {
+    pub use crate::CompactHistory as Compact;
+}
+
+/// Old names of items in `crate::formats`.
+pub(crate) mod in_formats {
+    pub use crate::formats::{
+        DecompressionLimits as Unpacking, read_with_decompression_limits as read_unpacking,
+        read_with_limits as read_within,
+    };
+}
+
+/// Old names of items in `crate::formats::independent`.
+pub(crate) mod in_formats_independent {
+    pub use crate::formats::independent::reads_return_tuples as answers_with_tuples;
+}
+
+/// Old names of items in `crate::history`.
+pub(crate) mod in_history {
+    pub use crate::history::{CompactHistory as Compact, PairingError as Unpaired};
+}
+
+/// Old names of items in `crate::history::compact`.
+pub(crate) mod in_history_compact {
+    pub use crate::history::compact::CompactHistory as Compact;
+}
+
+/// Old names of items in `crate::history::lint`.
+pub(crate) mod in_history_lint {
+    pub use crate::history::lint::{
+        first_mismatched_completion as first_other_answer, lint_imported as imported, lint_native as own,
+    };
+}
+
+/// Old names of items in `crate::judge`.
+pub(crate) mod in_judge {
+    pub use crate::judge::{JudgeError as Unjudged, splits_by_key as takes_keys_apart, validate_model as knows};
+}
+
+/// Old names of items in `crate::judge::clocks`.
+pub(crate) mod in_judge_clocks {
+    pub use crate::judge::clocks::explain_by_clock_skew as set_right;
+}
+
+/// Old names of items in `crate::judge::compact`.
+pub(crate) mod in_judge_compact {
+    pub use crate::judge::compact::{assumption_warning as remark, supports_model as judges};
+}
+
+/// Old names of items in `crate::judge::fitting`.
+pub(crate) mod in_judge_fitting {
+    pub use crate::judge::fitting::infer_model as likeliest;
+}
+
+/// Old names of items in `crate::models`.
+pub(crate) mod in_models {
+    pub use crate::models::{Decision as Decided, DecodedOp as Asked};
+}
+
+/// Old names of items in `crate::models::multi_register`.
+pub(crate) mod in_models_multi_register {
+    pub use crate::models::multi_register::MicroOp as Micro;
+}
+
+/// Old names of items in `crate::objects::growing`.
+pub(crate) mod in_objects_growing {
+    pub use crate::objects::growing::Monotonic as Growing;
+}
+
+/// Old names of items in `crate::objects::growing_map`.
+pub(crate) mod in_objects_growing_map {
+    pub use crate::objects::growing_map::MonotonicMap as GrowingMap;
+}
+
+/// Old names of items in `crate::objects::mailbox`.
+pub(crate) mod in_objects_mailbox {
+    pub use crate::objects::mailbox::DeliveryStats as Seen;
+}
+
+/// Old names of items in `crate::objects::set_full`.
+pub(crate) mod in_objects_set_full {
+    pub use crate::objects::set_full::ElementOutcome as Fate;
+}
+
+/// Old names of items in `crate::verdict`.
+pub(crate) mod in_verdict {
+    pub use crate::verdict::catch_panic as caught;
+}
+
+impl crate::formats::Format {
+    #[doc(hidden)]
+    pub fn is_own(self) -> bool {
+        self.is_native()
+    }
+}
+
+impl crate::history::stats::Stats {
+    #[doc(hidden)]
+    pub fn of(
+        history: &crate::History,
+        windows: &[(std::time::Duration, std::time::Duration)],
+    ) -> Result<crate::history::stats::Stats, crate::history::PairingError> {
+        Self::from_history(history, windows)
+    }
+}
+
+impl crate::CompactHistory {
+    #[doc(hidden)]
+    pub fn reads_early(&self) -> bool {
+        self.has_read_before_write()
+    }
+}
+
+impl crate::objects::mailbox::Mailbox {
+    #[doc(hidden)]
+    pub fn seen(
+        &self,
+        history: &crate::History,
+    ) -> Result<crate::objects::mailbox::DeliveryStats, crate::history::PairingError> {
+        self.delivery_stats(history)
+    }
+}
+
+impl crate::registers::ladder::Ladder {
+    #[doc(hidden)]
+    pub fn of(
+        history: &crate::History,
+        initial: &crate::Value,
+        limits: &crate::Limits,
+    ) -> crate::registers::ladder::Ladder {
+        Self::from_history(history, initial, limits)
+    }
+}
+
+impl crate::txn::appends::Appends {
+    #[doc(hidden)]
+    pub fn contradictory(self) -> Option<std::collections::BTreeSet<i64>> {
+        self.anomalous_keys()
+    }
+}
+
+impl crate::txn::Model {
+    #[doc(hidden)]
+    pub fn named(name: &str) -> Option<Self> {
+        Self::from_name(name)
+    }
+
+    #[doc(hidden)]
+    pub fn keeps_real_time(self) -> bool {
+        self.respects_real_time()
+    }
+
+    #[doc(hidden)]
+    pub fn is_decided(self) -> bool {
+        self.is_decidable()
+    }
 }

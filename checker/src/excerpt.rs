@@ -3,14 +3,14 @@
 use crate::Value;
 
 /// Enough of a token for an error to show.
-pub(crate) fn shortened(token: &str) -> String {
+pub(crate) fn truncate_for_display(token: &str) -> String {
     if token.chars().count() <= 40 { token.to_owned() } else { token.chars().take(40).chain(['…']).collect() }
 }
 
 /// Formats a value for an error message.
-pub(crate) fn shown(value: &Value) -> String {
+pub(crate) fn describe_value(value: &Value) -> String {
     match value {
         Value::Nil => "nothing".to_owned(),
-        value => shortened(&value.to_string()),
+        value => truncate_for_display(&value.to_string()),
     }
 }

@@ -9,7 +9,7 @@ pub(crate) struct WordHasher(u64);
 /// Builds [`WordHasher`]s.
 pub(crate) type BuildWordHasher = BuildHasherDefault<WordHasher>;
 
-const ODD: u64 = 0x9e37_79b9_7f4a_7c15;
+const MULTIPLIER: u64 = 0x9e37_79b9_7f4a_7c15;
 
 impl Hasher for WordHasher {
     fn write(&mut self, bytes: &[u8]) {
@@ -19,9 +19,9 @@ impl Hasher for WordHasher {
         }
         let rest = words.remainder();
         if !rest.is_empty() {
-            let mut last = [0; 8];
-            last[..rest.len()].copy_from_slice(rest);
-            self.write_u64(u64::from_le_bytes(last));
+            let mut padded = [0; 8];
+            padded[..rest.len()].copy_from_slice(rest);
+            self.write_u64(u64::from_le_bytes(padded));
         }
     }
 
@@ -34,7 +34,7 @@ impl Hasher for WordHasher {
     }
 
     fn write_u64(&mut self, n: u64) {
-        self.0 = (self.0.rotate_left(23) ^ n).wrapping_mul(ODD);
+        self.0 = (self.0.rotate_left(23) ^ n).wrapping_mul(MULTIPLIER);
     }
 
     fn write_usize(&mut self, n: usize) {
@@ -56,8 +56,8 @@ impl Hasher for WordHasher {
 }
 
 /// The hash of anything.
-pub(crate) fn hash_of(thing: &(impl Hash + ?Sized)) -> u64 {
+pub(crate) fn hash_of(value: &(impl Hash + ?Sized)) -> u64 {
     let mut hasher = WordHasher::default();
-    thing.hash(&mut hasher);
+    value.hash(&mut hasher);
     hasher.finish()
 }

@@ -55,10 +55,12 @@ mod sort;
 pub mod txn;
 pub mod verdict;
 
-pub use history::{Actor, Compact, Event, History, Kind, Operation, Outcome, Value};
+pub use history::{Actor, CompactHistory, Event, History, Kind, Operation, Outcome, Value};
 pub use limits::Limits;
 pub use linearizable::Linearizable;
 pub use verdict::{Cause, Checker, Evidence, Verdict};
 
+#[doc(hidden)]
+pub use crate::compat::in_root::*;
 #[doc(hidden)]
 pub use compat::*;

@@ -27,14 +27,14 @@ pub(crate) struct Budget {
     pub(crate) limits: Limits,
     started: Instant,
     /// How many objects share the means to explain what is wrong.
-    pub(crate) objects: u64,
+    pub(crate) object_count: u64,
 }
 
 impl Budget {
     /// Starts the clock.
     #[expect(clippy::disallowed_methods, reason = "a time limit has to read the real clock")]
     pub(crate) fn start(limits: Limits) -> Budget {
-        Budget { limits, started: Instant::now(), objects: 1 }
+        Budget { limits, started: Instant::now(), object_count: 1 }
     }
 
     /// The same clock, with an equal share of the rest for each of so many searches at once, of so many in all.
@@ -42,11 +42,11 @@ impl Budget {
         let searches = searches.max(1) as u64;
         let limits =
             Limits { states: self.limits.states / searches, bytes: self.limits.bytes / searches, ..self.limits };
-        Budget { limits, objects: objects.max(1) as u64, ..self }
+        Budget { limits, object_count: objects.max(1) as u64, ..self }
     }
 
     /// The time that is left.
-    pub(crate) fn left(&self) -> Duration {
+    pub(crate) fn time_left(&self) -> Duration {
         self.limits.time.saturating_sub(self.started.elapsed())
     }
 
@@ -57,11 +57,11 @@ impl Budget {
 
     /// The cause, once the time is over.
     pub(crate) fn out_of_time(&self) -> Option<Cause> {
-        self.left().is_zero().then_some(Cause::Time(self.limits.time))
+        self.time_left().is_zero().then_some(Cause::Time(self.limits.time))
     }
 
     /// The same as an `Err`.
-    pub(crate) fn in_time(&self) -> Result<(), Cause> {
+    pub(crate) fn check_deadline(&self) -> Result<(), Cause> {
         self.out_of_time().map_or(Ok(()), Err)
     }
 }

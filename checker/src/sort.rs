@@ -4,20 +4,20 @@ use std::cmp::Ordering;
 
 /// As `slice::sort_by_key`.
 pub(crate) fn by_key<T, K: Ord>(items: &mut [T], key: impl Fn(&T) -> K) {
-    let mut sources = positions(items.len(), &|a, b| key(&items[a]).cmp(&key(&items[b])));
+    let mut sources = sorted_indices(items.len(), &|a, b| key(&items[a]).cmp(&key(&items[b])));
     for first in 0..items.len() {
-        let mut at = first;
-        while sources[at] != first {
-            let source = std::mem::replace(&mut sources[at], at);
-            items.swap(at, source);
-            at = source;
+        let mut index = first;
+        while sources[index] != first {
+            let source = std::mem::replace(&mut sources[index], index);
+            items.swap(index, source);
+            index = source;
         }
-        sources[at] = at;
+        sources[index] = index;
     }
 }
 
 #[inline(never)]
-fn positions(count: usize, compare: &dyn Fn(usize, usize) -> Ordering) -> Vec<usize> {
+fn sorted_indices(count: usize, compare: &dyn Fn(usize, usize) -> Ordering) -> Vec<usize> {
     let mut positions: Vec<usize> = (0..count).collect();
     positions.sort_by(|a, b| compare(*a, *b));
     positions
@@ -26,13 +26,13 @@ fn positions(count: usize, compare: &dyn Fn(usize, usize) -> Ordering) -> Vec<us
 #[cfg(test)]
 mod tests {
     #[test]
-    fn every_list_of_six_keys_is_sorted_as_the_standard_library_does() {
+    fn matches_the_standard_sort_on_all_lists_of_six_keys() {
         for digits in 0..6_u32.pow(6) {
-            let mut ours: Vec<(u32, u32)> = (0..6).map(|at| (digits / 6_u32.pow(at) % 6, at)).collect();
-            let mut expected = ours.clone();
+            let mut actual: Vec<(u32, u32)> = (0..6).map(|index| (digits / 6_u32.pow(index) % 6, index)).collect();
+            let mut expected = actual.clone();
             expected.sort_by_key(|(key, _)| *key);
-            super::by_key(&mut ours, |(key, _)| *key);
-            assert_eq!(ours, expected);
+            super::by_key(&mut actual, |(key, _)| *key);
+            assert_eq!(actual, expected);
         }
     }
 }

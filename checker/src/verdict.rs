@@ -5,8 +5,10 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
+#[doc(hidden)]
+pub use crate::compat::in_verdict::*;
 use crate::finding::Finding;
-use crate::{Compact, History};
+use crate::{CompactHistory, History};
 
 /// Why a checker could not decide.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
@@ -73,14 +75,14 @@ impl Verdict {
     }
 
     /// What was found: an answer that can't be read, for this reason, hides no contradiction, but it hides a pass.
-    pub(crate) fn found(
-        contradictions: Vec<Evidence>,
-        unreadable: Option<String>,
+    pub(crate) fn from_violations(
+        violations: Vec<Evidence>,
+        parse_error: Option<String>,
         otherwise: impl FnOnce() -> Verdict,
     ) -> Verdict {
-        match unreadable {
-            _ if !contradictions.is_empty() => Verdict::Invalid(contradictions),
-            Some(why) => Verdict::Unknown(Cause::Undecided(why)),
+        match parse_error {
+            _ if !violations.is_empty() => Verdict::Invalid(violations),
+            Some(reason) => Verdict::Unknown(Cause::Undecided(reason)),
             None => otherwise(),
         }
     }
@@ -94,16 +96,16 @@ impl Verdict {
     #[must_use]
     pub fn worst(self, other: Verdict) -> Verdict {
         match (self, other) {
-            (Verdict::Invalid(mut all), Verdict::Invalid(more)) => {
-                all.extend(more);
-                Verdict::Invalid(all)
+            (Verdict::Invalid(mut evidence), Verdict::Invalid(other_evidence)) => {
+                evidence.extend(other_evidence);
+                Verdict::Invalid(evidence)
             }
-            (worse, other) if worse.badness() >= other.badness() => worse,
+            (worse, other) if worse.severity() >= other.severity() => worse,
             (_, worse) => worse,
         }
     }
 
-    fn badness(&self) -> u8 {
+    fn severity(&self) -> u8 {
         match self {
             Verdict::Valid { vacuous: None } => 0,
             Verdict::Valid { vacuous: Some(_) } => 1,
@@ -151,24 +153,24 @@ pub trait Checker: Send + Sync {
     }
 
     /// The same verdict on a history in columns; without the memory of a [`History`] where the checker needs none.
-    fn check_compact(&self, compact: &Compact) -> Verdict {
+    fn check_compact(&self, compact: &CompactHistory) -> Verdict {
         self.check(&compact.history())
     }
 }
 
 /// The verdict of a check that may panic: that is a bug of the checker, and decides nothing about the history.
-pub fn caught(check: impl FnOnce() -> Verdict) -> Verdict {
+pub fn catch_panic(check: impl FnOnce() -> Verdict) -> Verdict {
     std::panic::catch_unwind(AssertUnwindSafe(check)).unwrap_or_else(|panic| {
-        let said = panic.downcast_ref::<String>().map(String::as_str).or(panic.downcast_ref::<&str>().copied());
-        let reason = format!("internal error in the checker: {}", said.unwrap_or("panic without a message"));
+        let message = panic.downcast_ref::<String>().map(String::as_str).or(panic.downcast_ref::<&str>().copied());
+        let reason = format!("internal error in the checker: {}", message.unwrap_or("panic without a message"));
         Verdict::Unknown(Cause::Undecided(reason))
     })
 }
 
 /// A history that can't be paired is not judged.
-impl From<crate::history::Unpaired> for Verdict {
-    fn from(unpaired: crate::history::Unpaired) -> Verdict {
-        Verdict::Unknown(Cause::Undecided(unpaired.to_string()))
+impl From<crate::history::PairingError> for Verdict {
+    fn from(error: crate::history::PairingError) -> Verdict {
+        Verdict::Unknown(Cause::Undecided(error.to_string()))
     }
 }
 
@@ -177,10 +179,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_checker_that_panics_decides_nothing_and_says_why() {
-        let number = |text: &str| text.parse::<u8>().map(|_| Verdict::VALID);
-        assert_eq!(caught(|| number("7").expect("a number")), Verdict::VALID);
-        let Verdict::Unknown(cause) = caught(|| number("x").expect("a number")) else {
+    fn a_checker_panic_becomes_an_unknown_verdict_with_the_message() {
+        let parse_number = |text: &str| text.parse::<u8>().map(|_| Verdict::VALID);
+        assert_eq!(catch_panic(|| parse_number("7").expect("a number")), Verdict::VALID);
+        let Verdict::Unknown(cause) = catch_panic(|| parse_number("x").expect("a number")) else {
             panic!("expected an inconclusive verdict")
         };
         assert!(cause.to_string().contains("checker: a number: ParseIntError"), "{cause}");

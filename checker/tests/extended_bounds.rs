@@ -15,68 +15,75 @@ use netsplit_checker::{Cause, Checker, History, Value, Verdict};
 #[path = "../benches/drawn/register.rs"]
 mod register;
 
-use register::Plan;
+use register::HistoryConfig;
 
 #[global_allocator]
-static ALLOCATED: Cap<System> = Cap::new(System, usize::MAX);
+static ALLOCATOR: Cap<System> = Cap::new(System, usize::MAX);
 
-const PLAN: Plan =
-    Plan { operations: 10_000, clients: 20, keys: 1, pending_permille: 0, stale_at: None, repeat: false };
+const BASE_PLAN: HistoryConfig = HistoryConfig {
+    operations: 10_000,
+    clients: 20,
+    keys: 1,
+    pending_permille: 0,
+    stale_at: None,
+    repeat_values: false,
+};
 
 fn linearizable(engine: Engine, limits: Limits) -> Box<dyn Checker> {
     Box::new(Linearizable::new(RegisterSpec::new(Value::Int(0))).engine(engine).limits(limits))
 }
 
 /// Every checker with a history that it can't decide in half a second, nor in 16 MB.
-fn hard(limits: Limits) -> Vec<(&'static str, Box<dyn Checker>, History)> {
+fn hard_cases(limits: Limits) -> Vec<(&'static str, Box<dyn Checker>, History)> {
     let initial = Value::Int(0);
-    let search = Plan { pending_permille: 400, stale_at: Some(9_000), repeat: true, ..PLAN };
-    let sequential = Plan { operations: 400, stale_at: Some(390), ..search };
-    let many = Plan { operations: 100_000, clients: 100, ..PLAN };
+    let expensive_search =
+        HistoryConfig { pending_permille: 400, stale_at: Some(9_000), repeat_values: true, ..BASE_PLAN };
+    let sequential = HistoryConfig { operations: 400, stale_at: Some(390), ..expensive_search };
+    let many_operations = HistoryConfig { operations: 100_000, clients: 100, ..BASE_PLAN };
     vec![
-        ("general", linearizable(Engine::General, limits), search.draw()),
-        ("own", linearizable(Engine::Own, limits), search.draw()),
-        ("sequential", Box::new(Sequential { initial: initial.clone(), limits }), sequential.draw()),
-        ("causal", Box::new(Causal { initial, limits, ..Causal::default() }), many.draw()),
+        ("general", linearizable(Engine::General, limits), expensive_search.generate()),
+        ("own", linearizable(Engine::Own, limits), expensive_search.generate()),
+        ("sequential", Box::new(Sequential { initial: initial.clone(), limits }), sequential.generate()),
+        ("causal", Box::new(Causal { initial, limits, ..Causal::default() }), many_operations.generate()),
     ]
 }
 
 /// The verdict and the CPU time that it took: what others do on this machine is no time of its own.
-fn timed(checker: &dyn Checker, history: &History) -> (Verdict, Duration) {
-    let started = ProcessTime::now();
-    (checker.check(history), started.elapsed())
+fn check_with_cpu_time(checker: &dyn Checker, history: &History) -> (Verdict, Duration) {
+    let start_time = ProcessTime::now();
+    (checker.check(history), start_time.elapsed())
 }
 
 /// The verdict and the most bytes that it took at once.
-fn weighed(checker: &dyn Checker, history: &History) -> (Verdict, usize) {
+fn check_with_peak_memory(checker: &dyn Checker, history: &History) -> (Verdict, usize) {
     // the allocator forgets no maximum: one more than that is filled up first
-    let before = ALLOCATED.allocated();
-    let filled: Vec<u8> = Vec::with_capacity(ALLOCATED.max_allocated().saturating_sub(before));
-    let base = ALLOCATED.allocated();
+    let initial_bytes = ALLOCATOR.allocated();
+    let padding: Vec<u8> = Vec::with_capacity(ALLOCATOR.max_allocated().saturating_sub(initial_bytes));
+    let baseline_bytes = ALLOCATOR.allocated();
     let verdict = checker.check(history);
-    drop(filled);
-    (verdict, ALLOCATED.max_allocated() - base.min(ALLOCATED.max_allocated()))
+    drop(padding);
+    (verdict, ALLOCATOR.max_allocated() - baseline_bytes.min(ALLOCATOR.max_allocated()))
 }
 
 #[test]
-fn a_history_that_exceeds_its_bounds_is_unknown_within_them() {
-    let usual = Limits { states: u64::MAX, ..Limits::default() };
-    let bytes = 16 << 20;
-    for (name, checker, history) in hard(Limits { bytes, ..usual }) {
-        let (verdict, most) = weighed(&*checker, &history);
-        assert_eq!(verdict, Verdict::Unknown(Cause::Memory(bytes)), "{name}");
-        assert!(most as u64 <= bytes, "{name} took {most} bytes");
+fn checkers_return_unknown_without_exceeding_their_limits() {
+    let default_limits = Limits { states: u64::MAX, ..Limits::default() };
+    let max_bytes = 16 << 20;
+    for (name, checker, history) in hard_cases(Limits { bytes: max_bytes, ..default_limits }) {
+        let (verdict, peak_bytes) = check_with_peak_memory(&*checker, &history);
+        assert_eq!(verdict, Verdict::Unknown(Cause::Memory(max_bytes)), "{name}");
+        assert!(peak_bytes as u64 <= max_bytes, "{name} took {peak_bytes} bytes");
     }
-    let time = Duration::from_millis(500);
-    for (name, checker, history) in hard(Limits { time, ..usual }) {
+    let time_limit = Duration::from_millis(500);
+    for (name, checker, history) in hard_cases(Limits { time: time_limit, ..default_limits }) {
         // a virtual machine may count as its CPU time what its host gave to others
-        let took = (0..3).map(|_| {
-            let (verdict, took) = timed(&*checker, &history);
-            assert_eq!(verdict, Verdict::Unknown(Cause::Time(time)), "{name}");
-            took
+        let cpu_time = (0..3).map(|_| {
+            let (verdict, cpu_time) = check_with_cpu_time(&*checker, &history);
+            assert_eq!(verdict, Verdict::Unknown(Cause::Time(time_limit)), "{name}");
+            cpu_time
         });
-        let least = took.min().expect("three");
-        assert!(least <= time * 6 / 5, "{name} took {least:?}");
+        let min_cpu_time = cpu_time.min().expect("three");
+        assert!(min_cpu_time <= time_limit * 6 / 5, "{name} took {min_cpu_time:?}");
     }
     evidence_takes_less_than_a_second();
 }
@@ -84,10 +91,11 @@ fn a_history_that_exceeds_its_bounds_is_unknown_within_them() {
 /// Repeated values make a contradiction hard to minimise: then it is less than minimal.
 fn evidence_takes_less_than_a_second() {
     for (operations, clients) in [(1_000, 16), (1_000, 5), (10_000, 8)] {
-        let plan = Plan { operations, clients, stale_at: Some(operations / 2), repeat: true, ..PLAN };
-        let (checker, history) = (linearizable(Engine::Own, Limits::default()), plan.draw());
-        let (verdict, took) = timed(&*checker, &history);
+        let plan =
+            HistoryConfig { operations, clients, stale_at: Some(operations / 2), repeat_values: true, ..BASE_PLAN };
+        let (checker, history) = (linearizable(Engine::Own, Limits::default()), plan.generate());
+        let (verdict, cpu_time) = check_with_cpu_time(&*checker, &history);
         assert!(verdict.is_invalid(), "{verdict:?}");
-        assert!(took < Duration::from_secs(1), "{operations} operations of {clients} clients took {took:?}");
+        assert!(cpu_time < Duration::from_secs(1), "{operations} operations of {clients} clients took {cpu_time:?}");
     }
 }

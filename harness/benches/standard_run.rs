@@ -15,32 +15,37 @@ use netsplit::registry::Registry;
 
 fn main() {
     let runs: u64 = std::env::var("NETSPLIT_BENCH_RUNS").ok().and_then(|runs| runs.parse().ok()).unwrap_or(50);
-    let mut costs = Vec::new();
+    let mut cpu_times = Vec::new();
     let mut simulated = Duration::ZERO;
-    let mut early_kib = None;
+    let mut early_rss_kib = None;
     for seed in 0..runs {
-        let started = ProcessTime::now();
+        let start_time = ProcessTime::now();
         simulated += standard_run(seed);
-        costs.push(started.elapsed());
+        cpu_times.push(start_time.elapsed());
         if seed == runs / 10 {
-            early_kib = resident_kib();
+            early_rss_kib = resident_kib();
         }
     }
-    let total: Duration = costs.iter().sum();
-    costs.sort_unstable();
-    let at = |percent: usize| costs[(costs.len() - 1) * percent / 100].as_secs_f64() * 1e3;
+    let total: Duration = cpu_times.iter().sum();
+    cpu_times.sort_unstable();
+    let percentile_ms = |percent: usize| cpu_times[(cpu_times.len() - 1) * percent / 100].as_secs_f64() * 1e3;
     println!("standard run, {runs} seeds");
-    println!("  CPU a run       median {:.1} ms, 95 % {:.1} ms, most {:.1} ms (bar: 150 ms)", at(50), at(95), at(100));
+    println!(
+        "  CPU a run       median {:.1} ms, 95 % {:.1} ms, most {:.1} ms (bar: 150 ms)",
+        percentile_ms(50),
+        percentile_ms(95),
+        percentile_ms(100)
+    );
     println!("  simulated s per CPU s   {:.0} (bar: 200)", simulated.as_secs_f64() / total.as_secs_f64());
-    if let (Some(early), Some(late)) = (early_kib, resident_kib()) {
+    if let (Some(early), Some(late)) = (early_rss_kib, resident_kib()) {
         println!("  resident memory {early} KiB after a tenth of the runs, {late} KiB after all");
     }
 }
 
 /// One run from seed to verdict; returns its simulated time.
 fn standard_run(seed: u64) -> Duration {
-    let case = Case::draw(seed, &Config::default(), &Registry::builtin()).expect("the default is a configuration");
-    let results = Trial::of(case).expect("embedded Redis needs nothing").results;
+    let case = Case::generate(seed, &Config::default(), &Registry::builtin()).expect("the default is a configuration");
+    let results = Trial::run(case).expect("embedded Redis needs nothing").results;
     assert_eq!(results.overall, Overall::Valid, "seed {seed}");
     results.simulated
 }

@@ -16,13 +16,112 @@ pub use crate::{capsule as store, cli as program, pipeline as trial};
 /// The modules that execute batches of runs.
 pub mod sweep {
     pub use netsplit_campaign as campaign;
-    pub use netsplit_campaign::{NotRun, cell, counterexamples, jobs, statistics};
+    pub use netsplit_campaign::{SweepError as NotRun, cell, counterexamples, jobs, statistics};
     pub use netsplit_compare::{comparison, planted_bugs, servers, speed};
     pub use netsplit_report::table;
     pub use netsplit_testing::explore;
 }
 
-/// Earlier names in [`crate::registry`].
-pub(crate) mod registry_aliases {
-    pub use netsplit_systems::catalog::WEAKENED as ZOO;
+/// Old names of items in `crate::capsule`.
+pub(crate) mod in_capsule {
+    pub use netsplit_core::capsule::{
+        CapsuleError as BadCapsule, RequiredOperation as Needed, capsule_path as capsule_of, output_files as files,
+        run_dir_name as name,
+    };
+}
+
+/// Old names of items in `crate::cluster`.
+pub(crate) mod in_cluster {
+    pub use netsplit_programs::cluster::{
+        ConfigFileError as BadFile, ConsistencyGuarantee as Promised, ProgramDigests as Programs,
+        ProgramsNotAllowedError as NotAllowed,
+    };
+}
+
+/// Old names of items in `crate::judge`.
+pub(crate) mod in_judge {
+    pub use netsplit_core::judge::{CheckerResult as Judged, check_run as judge};
+}
+
+/// Old names of items in `crate::plan`.
+pub(crate) mod in_plan {
+    pub use netsplit_core::plan::MANUAL_NEMESIS as BY_HAND;
+}
+
+/// Old names of items in `crate::report`.
+pub(crate) mod in_report {
+    pub use netsplit_report::TerminalOptions as Paper;
+}
+
+/// Old names of items in `crate::shrink`.
+pub(crate) mod in_shrink {
+    pub use netsplit_core::shrink::ShrinkError as Failed;
+}
+
+/// Old names of items in `crate::simulate`.
+pub(crate) mod in_simulate {
+    pub use netsplit_core::simulate::{ProgramError as NoPrograms, SimulationError as NoRun};
+}
+
+/// Old names of items in `crate::registry`.
+pub(crate) mod in_registry {
+    pub use netsplit_core::registry::UnsupportedWorkloadError as NotServed;
+    pub use netsplit_systems::catalog::{BUGGY_VARIANTS as WEAKENED, BUGGY_VARIANTS as ZOO};
+}
+
+/// Old names of items in `crate::serve::folder`.
+pub(crate) mod in_serve_folder {
+    pub use crate::serve::folder::DirectoryDisk as Folder;
+}
+
+/// Old names of items in `crate::serve::layout`.
+pub(crate) mod in_serve_layout {
+    pub use crate::serve::layout::{LayoutError as NoPlace, MAX_NODES as MOST_NODES};
+}
+
+/// Old names of items in `crate::serve::node`.
+pub(crate) mod in_serve_node {
+    pub use crate::serve::node::NodeError as Ended;
+}
+
+/// Old names of items in `crate::serve::redis`.
+pub(crate) mod in_serve_redis {
+    pub use crate::serve::redis::{
+        RedisSetupError as Unusable, appendfsync_value as word, resolve_url as address, server_args as arguments,
+    };
+}
+
+impl crate::browse::runs::Runs {
+    #[doc(hidden)]
+    pub fn below(root: &std::path::Path, below: &[&str]) -> std::io::Result<crate::browse::runs::Runs> {
+        Self::scan(root, below)
+    }
+}
+
+impl crate::serve::layout::Layout {
+    #[doc(hidden)]
+    pub fn free(nodes: u16) -> Result<crate::serve::layout::Layout, crate::serve::layout::LayoutError> {
+        Self::on_free_ports(nodes)
+    }
+
+    #[doc(hidden)]
+    #[must_use]
+    pub fn on(self, redis: Option<std::net::SocketAddr>) -> crate::serve::layout::Layout {
+        self.with_redis(redis)
+    }
+
+    #[doc(hidden)]
+    pub fn must_be_free(&self) -> Result<(), crate::serve::layout::LayoutError> {
+        self.check_ports_free()
+    }
+
+    #[doc(hidden)]
+    pub fn clients_of(&self, node: &str) -> std::net::SocketAddr {
+        self.client_addr(node)
+    }
+
+    #[doc(hidden)]
+    pub fn book(&self) -> netsplit_runtime::net::AddressBook {
+        self.address_book()
+    }
 }

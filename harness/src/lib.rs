@@ -34,8 +34,8 @@
 //! use netsplit::registry::Registry;
 //!
 //! let config = Config { system: "redis".into(), time_limit: Duration::from_secs(2), ..Config::default() };
-//! let case = Case::draw(7, &config, &Registry::builtin())?;
-//! let (first, second) = (Trial::of(case.clone())?, Trial::of(case)?);
+//! let case = Case::generate(7, &config, &Registry::builtin())?;
+//! let (first, second) = (Trial::run(case.clone())?, Trial::run(case)?);
 //! assert_eq!(first.results.digest, second.results.digest);
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
@@ -53,12 +53,12 @@ pub use cli::main;
 #[doc(hidden)]
 pub use compat::*;
 pub use netsplit_checker as checker;
-use netsplit_core::{again, date, notice, real_duration, unknown, untrusted};
+use netsplit_core::{date, notice, real_duration, rerun_command, unknown, untrusted};
 pub use netsplit_nemesis as nemesis;
 pub use netsplit_runtime as runtime;
 pub use netsplit_runtime::drop_in;
 pub use netsplit_systems as systems;
-pub use netsplit_testing::explore::{Exploration, Explored, Found, test};
+pub use netsplit_testing::explore::{Exploration, ExplorationResult, TestFailure, test};
 pub use netsplit_testing::prelude;
 pub use netsplit_workloads as workloads;
 
@@ -68,14 +68,20 @@ pub use netsplit_workloads as workloads;
 pub mod capsule {
     #[doc(hidden)]
     pub use netsplit_core::capsule::*;
-    pub use netsplit_core::capsule::{BadCapsule, Capsule, write_capsule};
+    pub use netsplit_core::capsule::{Capsule, CapsuleError, write_capsule};
+
+    #[doc(hidden)]
+    pub use crate::compat::in_capsule::*;
 }
 
 /// Reads a config file for real programs. Pass the result to [`Registry::with_cluster`](registry::Registry::with_cluster).
 pub mod cluster {
     #[doc(hidden)]
     pub use netsplit_programs::cluster::*;
-    pub use netsplit_programs::cluster::{BadFile, NotAllowed, ProgramCluster, read};
+    pub use netsplit_programs::cluster::{ConfigFileError, ProgramCluster, ProgramsNotAllowedError, read};
+
+    #[doc(hidden)]
+    pub use crate::compat::in_cluster::*;
 }
 
 /// The verdicts of a run.
@@ -83,7 +89,10 @@ pub mod judge {
     pub use netsplit_core::judge::signature::Signature;
     #[doc(hidden)]
     pub use netsplit_core::judge::*;
-    pub use netsplit_core::judge::{Effect, Judged, Overall, Results, judge};
+    pub use netsplit_core::judge::{CheckerResult, Effect, Overall, Results, check_run};
+
+    #[doc(hidden)]
+    pub use crate::compat::in_judge::*;
 }
 
 /// Runs a plan and checks the result in one step.
@@ -97,6 +106,9 @@ pub mod plan {
     #[doc(hidden)]
     pub use netsplit_core::plan::*;
     pub use netsplit_core::plan::{BadConfig, CLIENTS, Config, Latency, LinkLatency, Plan, RedisKind, schedule};
+
+    #[doc(hidden)]
+    pub use crate::compat::in_plan::*;
 }
 
 /// The history, network traffic and logs of a run.
@@ -108,31 +120,40 @@ pub mod recording {
 
 /// Looks up systems, workloads and nemeses by name.
 pub mod registry {
-    pub use netsplit_core::registry::{NEMESES, NotServed, Registry, Unknown, WORKLOADS};
-    pub use netsplit_systems::catalog::{SYSTEMS, WEAKENED};
+    pub use netsplit_core::registry::{NEMESES, Registry, Unknown, UnsupportedWorkloadError, WORKLOADS};
+    pub use netsplit_systems::catalog::{BUGGY_VARIANTS, SYSTEMS};
 
     #[doc(hidden)]
-    pub use crate::compat::registry_aliases::*;
+    pub use crate::compat::in_registry::*;
 }
 
 /// Renders a run as HTML, Markdown or terminal text.
 pub mod report {
     #[doc(hidden)]
     pub use netsplit_report::*;
-    pub use netsplit_report::{Frequency, Paper, Report};
+    pub use netsplit_report::{Frequency, Report, TerminalOptions};
+
+    #[doc(hidden)]
+    pub use crate::compat::in_report::*;
 }
 
 /// Reduces a failing plan to a minimal example.
 pub mod shrink {
     #[doc(hidden)]
     pub use netsplit_core::shrink::*;
-    pub use netsplit_core::shrink::{Failed, Options, Shrunk, Size, shrink};
+    pub use netsplit_core::shrink::{Options, ShrinkError, Shrunk, Size, shrink};
+
+    #[doc(hidden)]
+    pub use crate::compat::in_shrink::*;
 }
 
 /// Executes a plan without checking the result, or injects faults into your own turmoil simulation.
 pub mod simulate {
     #[doc(hidden)]
     pub use netsplit_core::simulate::*;
-    pub use netsplit_core::simulate::{NoPrograms, NoRun, run};
+    pub use netsplit_core::simulate::{ProgramError, SimulationError, run};
     pub use netsplit_testing::direct;
+
+    #[doc(hidden)]
+    pub use crate::compat::in_simulate::*;
 }

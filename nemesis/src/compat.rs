@@ -44,6 +44,134 @@ impl Fault {
     #[doc(hidden)]
     #[deprecated(since = "0.2.0", note = "renamed to `hits_messages`")]
     pub fn is_weather(&self) -> bool {
-        self.hits_messages()
+        self.affects_messages()
+    }
+}
+
+/// Old names of items in `crate`.
+pub(crate) mod in_root {
+    pub use crate::DiskFaultKind as DiskTrouble;
+}
+
+/// Old names of items in `crate::fault`.
+pub(crate) mod in_fault {
+    pub use crate::fault::DiskFaultKind as DiskTrouble;
+}
+
+/// Old names of items in `crate::lengths`.
+pub(crate) mod in_lengths {
+    pub use crate::lengths::vary_durations as varied;
+}
+
+/// Old names of items in `crate::lone_host`.
+pub(crate) mod in_lone_host {
+    pub use crate::lone_host::partition_from_clients as cut_from_clients;
+}
+
+/// Old names of items in `crate::lull`.
+pub(crate) mod in_lull {
+    pub use crate::lull::generate_lulls as draw;
+}
+
+/// Old names of items in `crate::swarm`.
+pub(crate) mod in_swarm {
+    pub use crate::swarm::generate_mix as draw;
+}
+
+/// Old names of items in `crate::target`.
+pub(crate) mod in_target {
+    pub use crate::target::sample_hosts as some;
+}
+
+/// Old names of items in `crate::uneven_disks`.
+pub(crate) mod in_uneven_disks {
+    pub use crate::uneven_disks::generate_sync_times as draw;
+}
+
+impl crate::Fault {
+    #[doc(hidden)]
+    pub fn aimed_at(&self, leader: Option<&str>) -> Vec<String> {
+        self.resolve_targets(leader)
+    }
+
+    #[doc(hidden)]
+    pub fn aimed_between(&self, leader: Option<&str>, message: Option<&(String, String)>) -> Vec<String> {
+        self.resolve_targets_with_message(leader, message)
+    }
+
+    #[doc(hidden)]
+    pub fn is_void(&self) -> bool {
+        self.is_noop()
+    }
+
+    #[doc(hidden)]
+    pub fn hits_messages(&self) -> bool {
+        self.affects_messages()
+    }
+
+    #[doc(hidden)]
+    pub fn cut_kind(&self) -> Option<crate::CutKind> {
+        self.partition_kind()
+    }
+
+    #[doc(hidden)]
+    pub fn flaw(&self, cluster: &crate::Cluster) -> Option<String> {
+        self.validation_error(cluster)
+    }
+}
+
+impl crate::inject::Threads {
+    #[doc(hidden)]
+    pub fn order(&self, seed: Option<u32>) {
+        self.set_order(seed)
+    }
+
+    #[doc(hidden)]
+    pub fn present_order(&self) -> Option<u32> {
+        self.current_order()
+    }
+
+    #[doc(hidden)]
+    pub fn held(&self, count: u64) {
+        self.record_stalls(count)
+    }
+
+    #[doc(hidden)]
+    pub fn take_held(&self) -> u64 {
+        self.take_stalls()
+    }
+}
+
+impl crate::Cluster {
+    #[doc(hidden)]
+    pub fn everyone(&self) -> Vec<String> {
+        self.hosts_with_clients()
+    }
+}
+
+impl crate::Step {
+    #[doc(hidden)]
+    pub fn begins_by_ms(&self, end_ms: u64) -> u64 {
+        self.latest_start_ms(end_ms)
+    }
+
+    #[doc(hidden)]
+    #[must_use]
+    pub fn begun(&self, at_ms: u64) -> crate::Step {
+        self.started_at(at_ms)
+    }
+}
+
+impl crate::swarm::Member {
+    #[doc(hidden)]
+    pub fn every_s(&self) -> u32 {
+        self.mean_interval_secs()
+    }
+}
+
+impl crate::Target {
+    #[doc(hidden)]
+    pub fn is_of_message(&self) -> bool {
+        self.is_message_endpoint()
     }
 }

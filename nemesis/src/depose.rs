@@ -11,9 +11,9 @@ use rand::Rng;
 use rand::seq::IteratorRandom;
 use rand_chacha::ChaCha8Rng;
 
-use crate::episodes::numbered;
-use crate::partition::{against_the_rest, leader_alone};
-use crate::target::Spec;
+use crate::episodes::into_schedule;
+use crate::partition::{isolate_leader, partition_from_rest};
+use crate::target::TargetSpec;
 use crate::{Cluster, Fault, Nemesis, Target};
 
 /// Leaders are deposed again and again.
@@ -23,7 +23,7 @@ pub const DEPOSE: Nemesis = Nemesis {
     families: &["partition", "pause"],
     schedule: |rng, cluster, phase| {
         let length_ms = u64::try_from(phase.length.as_millis()).unwrap_or(u64::MAX);
-        let mut schedule = numbered(bursts(rng, cluster, length_ms));
+        let mut schedule = into_schedule(generate_bursts(rng, cluster, length_ms));
         for step in &mut schedule {
             // A cut between sides aims at nobody whose write it could wait for.
             step.mid_sync = !step.fault.targets().is_empty();
@@ -33,11 +33,11 @@ pub const DEPOSE: Nemesis = Nemesis {
 };
 
 /// How long one may lead between two bursts; less in a phase of less than ten seconds.
-const REIGN_MS: RangeInclusive<u64> = 2000..=5000;
+const STABLE_LEADER_MS: RangeInclusive<u64> = 2000..=5000;
 
 /// Whom a burst cuts off.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Whom {
+enum BurstTarget {
     /// The leader alone.
     Leader,
     /// Every leader alone, as soon as it writes for the first time.
@@ -49,39 +49,44 @@ enum Whom {
 /// A burst of faults.
 struct Burst {
     /// How many.
-    faults: RangeInclusive<u32>,
+    fault_count: RangeInclusive<u32>,
     /// From the beginning of one to that of the next.
-    apart_ms: RangeInclusive<u64>,
+    interval_ms: RangeInclusive<u64>,
     /// How long each lasts: no more than two are there at once.
-    lasts_ms: RangeInclusive<u64>,
-    whom: Whom,
+    duration_ms: RangeInclusive<u64>,
+    target: BurstTarget,
 }
 
 /// About as fast as leaders can be elected: some are back before there is another.
-const SHORT: Burst = Burst { faults: 5..=10, apart_ms: 500..=900, lasts_ms: 350..=900, whom: Whom::Any };
+const SHORT_BURST: Burst =
+    Burst { fault_count: 5..=10, interval_ms: 500..=900, duration_ms: 350..=900, target: BurstTarget::Any };
 
 /// Each is gone for longer than any lease, and what it was about to write may arrive when another has written.
-const LONG: Burst = Burst { faults: 3..=5, apart_ms: 1500..=2500, lasts_ms: 1000..=2200, whom: Whom::Leader };
+const LONG_BURST: Burst =
+    Burst { fault_count: 3..=5, interval_ms: 1500..=2500, duration_ms: 1000..=2200, target: BurstTarget::Leader };
 
 /// No leader gets further than its first entries, so that one that fell before may have more than those who elect the next.
-const HASTY: Burst = Burst { faults: 5..=10, apart_ms: 250..=450, lasts_ms: 700..=1100, whom: Whom::NextLeader };
+const RAPID_BURST: Burst =
+    Burst { fault_count: 5..=10, interval_ms: 250..=450, duration_ms: 700..=1100, target: BurstTarget::NextLeader };
 
 /// The faults, each with when it begins and how long it lasts.
-fn bursts(rng: &mut ChaCha8Rng, cluster: &Cluster, length_ms: u64) -> Vec<(u64, u64, Fault)> {
+fn generate_bursts(rng: &mut ChaCha8Rng, cluster: &Cluster, length_ms: u64) -> Vec<(u64, u64, Fault)> {
     let (mut faults, mut at_ms) = (Vec::new(), 0);
     loop {
-        at_ms += rng.random_range(REIGN_MS) * length_ms.min(10_000) / 10_000;
-        let burst = [SHORT, LONG, HASTY].into_iter().choose(rng).expect("the list is not empty");
-        for _ in 0..rng.random_range(burst.faults) {
-            at_ms += rng.random_range(burst.apart_ms.clone());
-            let lasts_ms = rng.random_range(burst.lasts_ms.clone());
+        at_ms += rng.random_range(STABLE_LEADER_MS) * length_ms.min(10_000) / 10_000;
+        let burst = [SHORT_BURST, LONG_BURST, RAPID_BURST].into_iter().choose(rng).expect("the list is not empty");
+        for _ in 0..rng.random_range(burst.fault_count) {
+            at_ms += rng.random_range(burst.interval_ms.clone());
+            let lasts_ms = rng.random_range(burst.duration_ms.clone());
             if at_ms + lasts_ms > length_ms {
                 return faults;
             }
-            let fault = match burst.whom {
-                Whom::Any => any(rng, cluster),
-                Whom::NextLeader if cluster.leads => leader_alone(rng, cluster).with_targets(vec![Target::NextLeader]),
-                Whom::Leader | Whom::NextLeader => leader_alone(rng, cluster),
+            let fault = match burst.target {
+                BurstTarget::Any => random_fault(rng, cluster),
+                BurstTarget::NextLeader if cluster.leads => {
+                    isolate_leader(rng, cluster).with_targets(vec![Target::NextLeader])
+                }
+                BurstTarget::Leader | BurstTarget::NextLeader => isolate_leader(rng, cluster),
             };
             faults.push((at_ms, lasts_ms, fault));
         }
@@ -89,14 +94,14 @@ fn bursts(rng: &mut ChaCha8Rng, cluster: &Cluster, length_ms: u64) -> Vec<(u64, 
 }
 
 /// A leader that is cut off with a minority still has somebody who follows it.
-fn any(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
+fn random_fault(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
     match rng.random_range(0..100) {
         0..35 => {
-            let side = Spec::Minority.draw(rng, cluster).iter().map(Target::to_string).collect();
-            against_the_rest(rng, cluster, side)
+            let side = TargetSpec::Minority.select(rng, cluster).iter().map(Target::to_string).collect();
+            partition_from_rest(rng, cluster, side)
         }
-        35..50 => Fault::Pause { hosts: Spec::Leader.draw(rng, cluster) },
-        _ => leader_alone(rng, cluster),
+        35..50 => Fault::Pause { hosts: TargetSpec::Leader.select(rng, cluster) },
+        _ => isolate_leader(rng, cluster),
     }
 }
 
@@ -106,14 +111,14 @@ mod tests {
     use crate::tests::{cluster, rng, seconds};
 
     #[test]
-    fn leaders_fall_in_bursts_short_and_long_and_never_more_than_three_at_once() {
-        let mut long = 0;
+    fn generates_short_and_long_bursts_with_bounded_overlap() {
+        let mut schedules_with_long_faults = 0;
         for seed in 0..20 {
             let schedule = (DEPOSE.schedule)(&mut rng(seed), &cluster(5), seconds(30));
-            assert!(schedule.windows(5).all(|five| five[0].ends_ms() <= five[4].at_ms), "{schedule:?}");
+            assert!(schedule.windows(5).all(|window| window[0].ends_ms() <= window[4].at_ms), "{schedule:?}");
             assert!(schedule.len() >= 6, "{schedule:?}");
-            long += usize::from(schedule.iter().any(|step| step.lasts_ms >= 1000));
+            schedules_with_long_faults += usize::from(schedule.iter().any(|step| step.lasts_ms >= 1000));
         }
-        assert!(long >= 10, "{long} of 20 schedules have long faults");
+        assert!(schedules_with_long_faults >= 10, "{schedules_with_long_faults} of 20 schedules have long faults");
     }
 }

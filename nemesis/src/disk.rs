@@ -7,16 +7,16 @@
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
-use crate::episodes::{Episode, episodes, numbered, one_each};
-use crate::target::Spec;
-use crate::{Cluster, DiskTrouble, Fault, Nemesis, Phase, Schedule};
+use crate::episodes::{Episode, fault_per_episode, generate_episodes, into_schedule};
+use crate::target::TargetSpec;
+use crate::{Cluster, DiskFaultKind, Fault, Nemesis, Phase, Schedule};
 
 /// Disks are full.
 pub const DISK_FULL: Nemesis = Nemesis {
     name: "disk-full",
     about: "fills the disk of one host or a minority, so that writes fail",
     families: &["disk-full"],
-    schedule: |rng, cluster, phase| schedule(rng, cluster, phase, |_| DiskTrouble::Full),
+    schedule: |rng, cluster, phase| disk_fault_schedule(rng, cluster, phase, |_| DiskFaultKind::Full),
 };
 
 /// Syncs fail.
@@ -24,7 +24,7 @@ pub const FAILED_SYNC: Nemesis = Nemesis {
     name: "failed-sync",
     about: "makes disk syncs fail on one host or a minority",
     families: &["failed-sync"],
-    schedule: |rng, cluster, phase| schedule(rng, cluster, phase, |_| DiskTrouble::SyncFails),
+    schedule: |rng, cluster, phase| disk_fault_schedule(rng, cluster, phase, |_| DiskFaultKind::SyncFails),
 };
 
 /// Syncs are slow.
@@ -33,7 +33,7 @@ pub const SLOW_DISK: Nemesis = Nemesis {
     about: "makes disk syncs slow on one host or a minority",
     families: &["slow-disk"],
     schedule: |rng, cluster, phase| {
-        schedule(rng, cluster, phase, |rng| DiskTrouble::Slow(10 * rng.random_range(2..=50)))
+        disk_fault_schedule(rng, cluster, phase, |rng| DiskFaultKind::Slow(10 * rng.random_range(2..=50)))
     },
 };
 
@@ -44,14 +44,18 @@ pub const LYING_SYNC: Nemesis = Nemesis {
     families: &["lying-sync", "power-loss"],
     schedule: |rng, cluster, phase| {
         let mut faults = Vec::new();
-        for Episode { at_ms, lasts_ms } in episodes(rng, phase) {
-            let hosts = Spec::one_of(SPECS, rng, cluster);
+        for Episode { at_ms, lasts_ms } in generate_episodes(rng, phase) {
+            let hosts = TargetSpec::select_from_any(TARGET_SPECS, rng, cluster);
             // The disk still lies when the power fails, and is right again when it is back.
-            let fails_ms = (lasts_ms / 2).max(1);
-            faults.push((at_ms, lasts_ms, Fault::Disk { hosts: hosts.clone(), trouble: DiskTrouble::SyncLies }));
-            faults.push((at_ms + fails_ms, lasts_ms - fails_ms, Fault::PowerLoss { hosts, torn_permille: 0 }));
+            let power_loss_offset_ms = (lasts_ms / 2).max(1);
+            faults.push((at_ms, lasts_ms, Fault::Disk { hosts: hosts.clone(), trouble: DiskFaultKind::SyncLies }));
+            faults.push((
+                at_ms + power_loss_offset_ms,
+                lasts_ms - power_loss_offset_ms,
+                Fault::PowerLoss { hosts, torn_permille: 0 },
+            ));
         }
-        numbered(faults)
+        into_schedule(faults)
     },
 };
 
@@ -61,23 +65,23 @@ pub const BIT_FLIP: Nemesis = Nemesis {
     about: "flips a bit on the disk of one host and restarts its process",
     families: &["bit-flip", "crash"],
     schedule: |rng, cluster, phase| {
-        one_each(rng, phase, |rng| {
-            let hosts = Spec::one_of(&[Spec::One, Spec::Redis], rng, cluster);
+        fault_per_episode(rng, phase, |rng| {
+            let hosts = TargetSpec::select_from_any(&[TargetSpec::One, TargetSpec::Redis], rng, cluster);
             Fault::FlipBit { hosts, at_permille: rng.random_range(0..1000), bit: rng.random_range(0..8) }
         })
     },
 };
 
-const SPECS: &[Spec] = &[Spec::Redis, Spec::Redis, Spec::Minority];
+const TARGET_SPECS: &[TargetSpec] = &[TargetSpec::Redis, TargetSpec::Redis, TargetSpec::Minority];
 
-fn schedule(
+fn disk_fault_schedule(
     rng: &mut ChaCha8Rng,
     cluster: &Cluster,
     phase: Phase,
-    trouble: fn(&mut ChaCha8Rng) -> DiskTrouble,
+    generate_fault: fn(&mut ChaCha8Rng) -> DiskFaultKind,
 ) -> Schedule {
-    one_each(rng, phase, |rng| {
-        let hosts = Spec::one_of(SPECS, rng, cluster);
-        Fault::Disk { hosts, trouble: trouble(rng) }
+    fault_per_episode(rng, phase, |rng| {
+        let hosts = TargetSpec::select_from_any(TARGET_SPECS, rng, cluster);
+        Fault::Disk { hosts, trouble: generate_fault(rng) }
     })
 }

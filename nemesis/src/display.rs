@@ -2,42 +2,46 @@
 
 use std::fmt;
 
-use crate::{CutKind, Delay, DiskTrouble, Fault, MessageFault, Skew, Target};
+use crate::{CutKind, Delay, DiskFaultKind, Fault, MessageFault, Skew, Target};
 
 impl fmt::Display for Fault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Fault::Cut { kind, sides } => write!(f, "cut {} ({kind})", split(sides)),
+            Fault::Cut { kind, sides } => write!(f, "cut {} ({kind})", format_sides(sides)),
             Fault::CutLinks { kind, links } => {
                 let links: Vec<String> = links.iter().map(|(a, b)| format!("{a}–{b}")).collect();
                 write!(f, "cut the links {} ({kind})", links.join(" "))
             }
-            Fault::Isolate { kind, hosts } => write!(f, "isolate {} ({kind})", listed(hosts)),
+            Fault::Isolate { kind, hosts } => write!(f, "isolate {} ({kind})", format_targets(hosts)),
             Fault::OneWay { from, to } => write!(f, "cut {} → {} (one way)", from.join(" "), to.join(" ")),
             Fault::Flap { kind, sides, period_ms } => {
-                write!(f, "cut {}, on and off every {period_ms} ms ({kind})", split(sides))
+                write!(f, "cut {}, on and off every {period_ms} ms ({kind})", format_sides(sides))
             }
-            Fault::Crash { hosts } => write!(f, "crash {}", listed(hosts)),
-            Fault::PowerLoss { hosts, torn_permille: 0 } => write!(f, "power loss at {}", listed(hosts)),
+            Fault::Crash { hosts } => write!(f, "crash {}", format_targets(hosts)),
+            Fault::PowerLoss { hosts, torn_permille: 0 } => write!(f, "power loss at {}", format_targets(hosts)),
             Fault::PowerLoss { hosts, torn_permille } => {
-                write!(f, "power loss at {}, in the middle of a write ({torn_permille} ‰ of it is kept)", listed(hosts))
+                write!(
+                    f,
+                    "power loss at {}, in the middle of a write ({torn_permille} ‰ of it is kept)",
+                    format_targets(hosts)
+                )
             }
-            Fault::Amnesia { hosts } => write!(f, "the disk of {} is lost", listed(hosts)),
-            Fault::Pause { hosts } => write!(f, "pause {}", listed(hosts)),
+            Fault::Amnesia { hosts } => write!(f, "the disk of {} is lost", format_targets(hosts)),
+            Fault::Pause { hosts } => write!(f, "pause {}", format_targets(hosts)),
             Fault::Interleave { hosts, order } => {
-                write!(f, "the threads of {} run in another order (number {order})", listed(hosts))
+                write!(f, "the threads of {} run in another order (number {order})", format_targets(hosts))
             }
-            Fault::Skew { hosts, clock } => write!(f, "the clock of {} {clock}", listed(hosts)),
-            Fault::Slow { hosts, delay } => write!(f, "the links of {} are slow: {delay}", listed(hosts)),
+            Fault::Skew { hosts, clock } => write!(f, "the clock of {} {clock}", format_targets(hosts)),
+            Fault::Slow { hosts, delay } => write!(f, "the links of {} are slow: {delay}", format_targets(hosts)),
             Fault::Weather { hosts, mishap, permille } => {
-                write!(f, "{permille} ‰ of the messages of {} {mishap}", listed(hosts))
+                write!(f, "{permille} ‰ of the messages of {} {mishap}", format_targets(hosts))
             }
             Fault::Throttle { hosts, bytes_per_s } => {
-                write!(f, "the links of {} carry {bytes_per_s} bytes a second", listed(hosts))
+                write!(f, "the links of {} carry {bytes_per_s} bytes a second", format_targets(hosts))
             }
-            Fault::Disk { hosts, trouble } => write!(f, "the disk of {} {trouble}", listed(hosts)),
+            Fault::Disk { hosts, trouble } => write!(f, "the disk of {} {trouble}", format_targets(hosts)),
             Fault::FlipBit { hosts, at_permille, bit } => {
-                write!(f, "a bit of the disk of {} flips (bit {bit} at {at_permille} ‰)", listed(hosts))
+                write!(f, "a bit of the disk of {} flips (bit {bit} at {at_permille} ‰)", format_targets(hosts))
             }
         }
     }
@@ -57,11 +61,11 @@ impl Fault {
     }
 }
 
-fn split(sides: &[Vec<String>]) -> String {
+fn format_sides(sides: &[Vec<String>]) -> String {
     sides.iter().map(|side| side.join(" ")).collect::<Vec<_>>().join(" | ")
 }
 
-fn listed(hosts: &[Target]) -> String {
+fn format_targets(hosts: &[Target]) -> String {
     hosts.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ")
 }
 
@@ -90,7 +94,7 @@ impl fmt::Display for Delay {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Delay::Constant(ms) => write!(f, "{ms} ms more"),
-            Delay::Uniform(least, most) => write!(f, "{least} to {most} ms more"),
+            Delay::Uniform(min, max) => write!(f, "{min} to {max} ms more"),
             Delay::Exponential(mean) => write!(f, "{mean} ms more on average, sometimes much more"),
         }
     }
@@ -109,13 +113,13 @@ impl fmt::Display for MessageFault {
     }
 }
 
-impl fmt::Display for DiskTrouble {
+impl fmt::Display for DiskFaultKind {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            DiskTrouble::Full => f.write_str("is full"),
-            DiskTrouble::SyncFails => f.write_str("fails to sync"),
-            DiskTrouble::SyncLies => f.write_str("only says that it syncs"),
-            DiskTrouble::Slow(ms) => write!(f, "takes {ms} ms to sync"),
+            DiskFaultKind::Full => f.write_str("is full"),
+            DiskFaultKind::SyncFails => f.write_str("fails to sync"),
+            DiskFaultKind::SyncLies => f.write_str("only says that it syncs"),
+            DiskFaultKind::Slow(ms) => write!(f, "takes {ms} ms to sync"),
         }
     }
 }

@@ -85,7 +85,9 @@ mod tests {
 
     #[test]
     fn the_families_of_every_nemesis_round_trip_through_their_names() {
-        for name in crate::tests::ALL.iter().flat_map(|nemesis| nemesis.families).filter(|name| **name != "none") {
+        for name in
+            crate::tests::ALL_NEMESES.iter().flat_map(|nemesis| nemesis.families).filter(|name| **name != "none")
+        {
             assert_eq!(Family::from_name(name).map(Family::name), Some(*name));
         }
         assert_eq!(Family::from_name("none"), None);

@@ -9,6 +9,8 @@ use crate::target::Target;
 
 #[doc(hidden)]
 pub use crate::compat::fault_aliases::*;
+#[doc(hidden)]
+pub use crate::compat::in_fault::*;
 
 /// How a cut treats what is sent across it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -65,7 +67,7 @@ pub enum MessageFault {
 /// What is wrong with a disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum DiskTrouble {
+pub enum DiskFaultKind {
     /// No space is left.
     Full,
     /// Every sync fails.
@@ -196,7 +198,7 @@ pub enum Fault {
         /// Whose.
         hosts: Vec<Target>,
         /// What is wrong.
-        trouble: DiskTrouble,
+        trouble: DiskFaultKind,
     },
     /// Processes are killed, and before they start again at the end of the step, one bit of what their disks hold flips.
     /// Nothing flips it back.
@@ -211,7 +213,7 @@ pub enum Fault {
 }
 
 /// How long a slow link keeps the latency that was drawn for it.
-const REDRAWN_MS: u64 = 50;
+const RESAMPLE_INTERVAL_MS: u64 = 50;
 
 /// The hosts that a fault aims at one by one, to be read or to be changed.
 macro_rules! hosts_of {
@@ -259,10 +261,10 @@ impl Fault {
                 Family::Reordering
             }
             Fault::Weather { mishap: MessageFault::Corruption, .. } => Family::Corruption,
-            Fault::Disk { trouble: DiskTrouble::Full, .. } => Family::DiskFull,
-            Fault::Disk { trouble: DiskTrouble::SyncFails, .. } => Family::FailedSync,
-            Fault::Disk { trouble: DiskTrouble::SyncLies, .. } => Family::LyingSync,
-            Fault::Disk { trouble: DiskTrouble::Slow(_), .. } => Family::SlowDisk,
+            Fault::Disk { trouble: DiskFaultKind::Full, .. } => Family::DiskFull,
+            Fault::Disk { trouble: DiskFaultKind::SyncFails, .. } => Family::FailedSync,
+            Fault::Disk { trouble: DiskFaultKind::SyncLies, .. } => Family::LyingSync,
+            Fault::Disk { trouble: DiskFaultKind::Slow(_), .. } => Family::SlowDisk,
             Fault::FlipBit { .. } => Family::BitFlip,
         }
     }
@@ -304,39 +306,43 @@ impl Fault {
 
     /// The names of the hosts that it aims at one by one, when `leader` leads.
     #[doc(hidden)]
-    pub fn aimed_at(&self, leader: Option<&str>) -> Vec<String> {
-        self.aimed_between(leader, None)
+    pub fn resolve_targets(&self, leader: Option<&str>) -> Vec<String> {
+        self.resolve_targets_with_message(leader, None)
     }
 
     /// The same, when a message from one host to another is under way.
     #[doc(hidden)]
-    pub fn aimed_between(&self, leader: Option<&str>, message: Option<&(String, String)>) -> Vec<String> {
-        let name = |target: &Target| match target {
-            Target::Host(name) => Some(name.clone()),
+    pub fn resolve_targets_with_message(
+        &self,
+        leader: Option<&str>,
+        message: Option<&(String, String)>,
+    ) -> Vec<String> {
+        let resolve = |target: &Target| match target {
+            Target::Host(resolve) => Some(resolve.clone()),
             Target::Leader | Target::NextLeader => leader.map(ToOwned::to_owned),
             Target::Sender => message.map(|(from, _)| from.clone()),
             Target::Receiver => message.map(|(_, to)| to.clone()),
         };
-        self.targets().iter().filter_map(name).collect()
+        self.targets().iter().filter_map(resolve).collect()
     }
 
     /// Whether a message from one host to another does not pass while it is there; `hosts` are those that it aims at.
     #[doc(hidden)]
     pub fn blocks(&self, hosts: &[String], from: &str, to: &str) -> bool {
-        let has = |side: &[String], host: &str| side.iter().any(|member| member == host);
+        let contains = |side: &[String], host: &str| side.iter().any(|member| member == host);
         match self {
             Fault::Cut { sides, .. } | Fault::Flap { sides, .. } => {
-                let side = |host| sides.iter().position(|side| has(side, host));
+                let side = |host| sides.iter().position(|side| contains(side, host));
                 matches!((side(from), side(to)), (Some(a), Some(b)) if a != b)
             }
             Fault::CutLinks { links, .. } => {
                 links.iter().any(|(a, b)| (a == from && b == to) || (a == to && b == from))
             }
             Fault::Isolate { .. } => {
-                let clients = [from, to].contains(&CLIENTS);
-                !clients && (has(hosts, from) || has(hosts, to))
+                let involves_clients = [from, to].contains(&CLIENTS);
+                !involves_clients && (contains(hosts, from) || contains(hosts, to))
             }
-            Fault::OneWay { from: mute, to: deaf } => has(mute, from) && has(deaf, to),
+            Fault::OneWay { from: senders, to: receivers } => contains(senders, from) && contains(receivers, to),
             Fault::Crash { .. }
             | Fault::PowerLoss { .. }
             | Fault::Amnesia { .. }
@@ -352,7 +358,7 @@ impl Fault {
     }
 
     /// Whether it has no effect on any run: a cut with fewer than two sides, or a fault without hosts.
-    pub fn is_void(&self) -> bool {
+    pub fn is_noop(&self) -> bool {
         match self {
             Fault::Cut { sides, .. } | Fault::Flap { sides, .. } => {
                 sides.iter().filter(|side| !side.is_empty()).count() < 2
@@ -380,12 +386,12 @@ impl Fault {
     }
 
     /// Whether it hits messages one by one.
-    pub fn hits_messages(&self) -> bool {
+    pub fn affects_messages(&self) -> bool {
         self.class() == FaultClass::Messages
     }
 
     /// What a cut does with messages; `None` if the fault is no cut.
-    pub fn cut_kind(&self) -> Option<CutKind> {
+    pub fn partition_kind(&self) -> Option<CutKind> {
         match self {
             Fault::Cut { kind, .. }
             | Fault::CutLinks { kind, .. }
@@ -408,13 +414,15 @@ impl Fault {
     }
 
     /// For a fault that comes and goes, or is drawn anew: how long it is there, and how often, in milliseconds.
-    pub(crate) fn rhythm_ms(&self) -> Option<(u64, u64)> {
+    pub(crate) fn duty_cycle_ms(&self) -> Option<(u64, u64)> {
         match self {
             Fault::Flap { period_ms, .. } | Fault::Skew { clock: Skew::Strobe(_, period_ms), .. } => {
                 let half_ms = (period_ms / 2).max(1);
                 Some((half_ms, 2 * half_ms))
             }
-            Fault::Slow { delay: Delay::Uniform(..) | Delay::Exponential(_), .. } => Some((REDRAWN_MS, REDRAWN_MS)),
+            Fault::Slow { delay: Delay::Uniform(..) | Delay::Exponential(_), .. } => {
+                Some((RESAMPLE_INTERVAL_MS, RESAMPLE_INTERVAL_MS))
+            }
             Fault::Skew { clock: Skew::Jump(_) | Skew::Drift(_), .. }
             | Fault::Slow { delay: Delay::Constant(_), .. }
             | Fault::Cut { .. }

@@ -5,9 +5,9 @@
 
 use rand::Rng;
 
-use crate::episodes::one_each;
-use crate::partition::kind;
-use crate::target::some;
+use crate::episodes::fault_per_episode;
+use crate::partition::random_cut_kind;
+use crate::target::sample_hosts;
 use crate::{Fault, Nemesis};
 
 /// A random cut, on and off.
@@ -16,12 +16,16 @@ pub const FLAPPING: Nemesis = Nemesis {
     about: "partitions and reconnects some hosts repeatedly, from several times per second to once every two seconds",
     families: &["flapping"],
     schedule: |rng, cluster, phase| {
-        one_each(rng, phase, |rng| {
+        fault_per_episode(rng, phase, |rng| {
             let hosts = cluster.hosts();
             let size = rng.random_range(1..=(hosts.len() / 2).max(1));
-            let side = some(rng, &hosts, size);
+            let side = sample_hosts(rng, &hosts, size);
             let rest = hosts.into_iter().filter(|host| !side.contains(host)).collect();
-            Fault::Flap { kind: kind(rng), sides: vec![side, rest], period_ms: 100 * rng.random_range(2..=20) }
+            Fault::Flap {
+                kind: random_cut_kind(rng),
+                sides: vec![side, rest],
+                period_ms: 100 * rng.random_range(2..=20),
+            }
         })
     },
 };

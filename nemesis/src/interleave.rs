@@ -2,7 +2,7 @@
 
 use rand::Rng;
 
-use crate::episodes::numbered;
+use crate::episodes::into_schedule;
 use crate::{Fault, Nemesis, Target};
 
 /// Threads run in other orders all the time.
@@ -16,13 +16,13 @@ pub const INTERLEAVE: Nemesis = Nemesis {
         let mut faults = Vec::new();
         let mut at_ms = 0;
         while at_ms < length_ms {
-            let lasts_ms = rng.random_range(LASTS_MS).min(length_ms - at_ms);
+            let lasts_ms = rng.random_range(ORDER_DURATION_MS).min(length_ms - at_ms);
             faults.push((at_ms, lasts_ms, Fault::Interleave { hosts: hosts.clone(), order: rng.random() }));
             at_ms += lasts_ms;
         }
-        numbered(faults)
+        into_schedule(faults)
     },
 };
 
 /// How long one order lasts. Each has another mean time between its changes, so that several are better than one.
-const LASTS_MS: std::ops::RangeInclusive<u64> = 2000..=10_000;
+const ORDER_DURATION_MS: std::ops::RangeInclusive<u64> = 2000..=10_000;

@@ -3,9 +3,9 @@
 
 use rand::Rng;
 
-use crate::episodes::one_each;
-use crate::partition::kind;
-use crate::target::Spec;
+use crate::episodes::fault_per_episode;
+use crate::partition::random_cut_kind;
+use crate::target::TargetSpec;
 use crate::{Fault, Nemesis};
 
 /// The leader is killed, stopped or cut off.
@@ -14,12 +14,12 @@ pub const LEADER: Nemesis = Nemesis {
     about: "kills, pauses or isolates the current leader, or a random node if the system has no leader",
     families: &["crash", "pause", "partition"],
     schedule: |rng, cluster, phase| {
-        one_each(rng, phase, |rng| {
-            let hosts = Spec::Leader.draw(rng, cluster);
+        fault_per_episode(rng, phase, |rng| {
+            let hosts = TargetSpec::Leader.select(rng, cluster);
             match rng.random_range(0..3) {
                 0 => Fault::Crash { hosts },
                 1 => Fault::Pause { hosts },
-                _ => Fault::Isolate { kind: kind(rng), hosts },
+                _ => Fault::Isolate { kind: random_cut_kind(rng), hosts },
             }
         })
     },

@@ -98,12 +98,14 @@ use std::time::Duration;
 use rand_chacha::ChaCha8Rng;
 
 #[doc(inline)]
-pub use fault::{CutKind, Delay, DiskTrouble, Fault, MessageFault, Skew};
+pub use fault::{CutKind, Delay, DiskFaultKind, Fault, MessageFault, Skew};
 #[doc(inline)]
 pub use step::{Schedule, Step};
 #[doc(inline)]
 pub use target::Target;
 
+#[doc(hidden)]
+pub use crate::compat::in_root::*;
 #[doc(hidden)]
 pub use compat::*;
 
@@ -128,10 +130,10 @@ impl Cluster {
     }
 
     /// All hosts of the network: the system's, then the clients'.
-    pub fn everyone(&self) -> Vec<String> {
-        let mut everyone = self.hosts();
-        everyone.push(CLIENTS.to_owned());
-        everyone
+    pub fn hosts_with_clients(&self) -> Vec<String> {
+        let mut hosts = self.hosts();
+        hosts.push(CLIENTS.to_owned());
+        hosts
     }
 }
 

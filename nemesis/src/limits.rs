@@ -1,47 +1,47 @@
 //! The limits of a fault: a schedule can come from an untrusted file, and must be checked before it is injected.
 
-use crate::{CLIENTS, Cluster, Delay, DiskTrouble, Fault, Skew, Target};
+use crate::{CLIENTS, Cluster, Delay, DiskFaultKind, Fault, Skew, Target};
 
 /// The longest time that is written in a fault, in milliseconds: a day.
-const LONGEST_MS: u64 = 24 * 60 * 60 * 1000;
+const MAX_TIME_MS: u64 = 24 * 60 * 60 * 1000;
 
 /// How often something may come and go, in milliseconds.
-const PERIODS_MS: std::ops::RangeInclusive<u64> = 10..=LONGEST_MS;
+const PERIOD_RANGE_MS: std::ops::RangeInclusive<u64> = 10..=MAX_TIME_MS;
 
 /// The longest delay of a link, in milliseconds.
-const LONGEST_DELAY_MS: u64 = 60_000;
+const MAX_DELAY_MS: u64 = 60_000;
 
 impl Fault {
     /// What is wrong with the fault for a run of `cluster`; `None` if it can be done.
-    pub fn flaw(&self, cluster: &Cluster) -> Option<String> {
-        self.flaw_of_hosts(cluster).or_else(|| self.flaw_of_numbers())
+    pub fn validation_error(&self, cluster: &Cluster) -> Option<String> {
+        self.host_error(cluster).or_else(|| self.range_error())
     }
 
-    fn flaw_of_hosts(&self, cluster: &Cluster) -> Option<String> {
+    fn host_error(&self, cluster: &Cluster) -> Option<String> {
         let network_only = self.class().is_network_only();
-        let known = if network_only { cluster.everyone() } else { cluster.hosts() };
-        let groups = self.groups();
-        let named = groups.iter().flatten().chain(self.targets().iter().filter_map(|target| match target {
+        let valid_hosts = if network_only { cluster.hosts_with_clients() } else { cluster.hosts() };
+        let groups = self.partition_groups();
+        let named_hosts = groups.iter().flatten().chain(self.targets().iter().filter_map(|target| match target {
             Target::Host(name) => Some(name),
             Target::Leader | Target::NextLeader | Target::Sender | Target::Receiver => None,
         }));
-        for host in named {
+        for host in named_hosts {
             if host == CLIENTS && !network_only {
                 return Some(format!("targets `{host}`, which supports only network faults"));
             }
-            if !known.contains(host) {
+            if !valid_hosts.contains(host) {
                 return Some(format!("names the unknown host `{}`", host.escape_debug()));
             }
         }
-        for (at, group) in groups.iter().enumerate() {
-            if let Some(host) = group.iter().find(|host| groups[at + 1..].iter().any(|other| other.contains(host))) {
+        for (index, group) in groups.iter().enumerate() {
+            if let Some(host) = group.iter().find(|host| groups[index + 1..].iter().any(|other| other.contains(host))) {
                 return Some(format!("partitions `{host}` from itself"));
             }
         }
         match self {
             Fault::CutLinks { links, .. } => links.iter().find_map(|(a, b)| {
-                let strange = [a, b].into_iter().find(|host| !known.contains(host));
-                strange
+                let unknown_host = [a, b].into_iter().find(|host| !valid_hosts.contains(host));
+                unknown_host
                     .map(|host| format!("names the unknown host `{}`", host.escape_debug()))
                     .or_else(|| (a == b).then(|| format!("partitions `{a}` from itself")))
             }),
@@ -64,7 +64,7 @@ impl Fault {
     }
 
     /// The groups of hosts that a cut keeps apart.
-    fn groups(&self) -> Vec<Vec<String>> {
+    fn partition_groups(&self) -> Vec<Vec<String>> {
         match self {
             Fault::Cut { sides, .. } | Fault::Flap { sides, .. } => sides.clone(),
             Fault::OneWay { from, to } => vec![from.clone(), to.clone()],
@@ -84,31 +84,33 @@ impl Fault {
         }
     }
 
-    fn flaw_of_numbers(&self) -> Option<String> {
-        let (what, value, least, most) = match self {
+    fn range_error(&self) -> Option<String> {
+        let (parameter, value, min, max) = match self {
             Fault::Flap { period_ms, .. } | Fault::Skew { clock: Skew::Strobe(_, period_ms), .. }
-                if !PERIODS_MS.contains(period_ms) =>
+                if !PERIOD_RANGE_MS.contains(period_ms) =>
             {
-                ("the period in milliseconds", *period_ms, *PERIODS_MS.start(), *PERIODS_MS.end())
+                ("the period in milliseconds", *period_ms, *PERIOD_RANGE_MS.start(), *PERIOD_RANGE_MS.end())
             }
             Fault::Skew { clock: Skew::Strobe(ms, _), .. } | Fault::Skew { clock: Skew::Jump(ms), .. } => {
-                ("the skew in milliseconds", ms.unsigned_abs(), 0, LONGEST_MS)
+                ("the skew in milliseconds", ms.unsigned_abs(), 0, MAX_TIME_MS)
             }
             Fault::Skew { clock: Skew::Drift(ppm), .. } => ("the drift in ppm", ppm.unsigned_abs(), 0, 1_000_000),
-            Fault::Slow { delay: Delay::Uniform(least, most), .. } => {
-                ("the delay in milliseconds", *most, *least, LONGEST_DELAY_MS)
+            Fault::Slow { delay: Delay::Uniform(min, max), .. } => {
+                ("the delay in milliseconds", *max, *min, MAX_DELAY_MS)
             }
             Fault::Slow { delay: Delay::Constant(ms) | Delay::Exponential(ms), .. } => {
-                ("the delay in milliseconds", *ms, 0, LONGEST_DELAY_MS)
+                ("the delay in milliseconds", *ms, 0, MAX_DELAY_MS)
             }
-            Fault::Disk { trouble: DiskTrouble::Slow(ms), .. } => {
-                ("the sync time in milliseconds", *ms, 0, LONGEST_DELAY_MS)
+            Fault::Disk { trouble: DiskFaultKind::Slow(ms), .. } => {
+                ("the sync time in milliseconds", *ms, 0, MAX_DELAY_MS)
             }
             Fault::Weather { permille, .. } => ("`permille`", u64::from(*permille), 0, 1000),
             Fault::Throttle { bytes_per_s, .. } => ("`bytes_per_s`", u64::from(*bytes_per_s), 10, u64::from(u32::MAX)),
             Fault::PowerLoss { torn_permille, .. } => ("`torn_permille`", u64::from(*torn_permille), 0, 1000),
             Fault::FlipBit { at_permille, .. } => ("`at_permille`", u64::from(*at_permille), 0, 999),
-            Fault::Disk { trouble: DiskTrouble::Full | DiskTrouble::SyncFails | DiskTrouble::SyncLies, .. }
+            Fault::Disk {
+                trouble: DiskFaultKind::Full | DiskFaultKind::SyncFails | DiskFaultKind::SyncLies, ..
+            }
             | Fault::Cut { .. }
             | Fault::CutLinks { .. }
             | Fault::Isolate { .. }
@@ -119,7 +121,7 @@ impl Fault {
             | Fault::Pause { .. }
             | Fault::Interleave { .. } => return None,
         };
-        let fits = (least..=most).contains(&value);
-        (!fits).then(|| format!("sets {what} to {value}; it must be between {least} and {most}"))
+        let is_in_range = (min..=max).contains(&value);
+        (!is_in_range).then(|| format!("sets {parameter} to {value}; it must be between {min} and {max}"))
     }
 }

@@ -3,19 +3,21 @@
 //! Nemeses cut the hosts of a system off from one another. A server without peers would never be hit, and every run under cuts alone
 //! would be vacuous.
 
+#[doc(hidden)]
+pub use crate::compat::in_lone_host::*;
 use crate::{CLIENTS, Fault, Schedule, Step};
 
 /// The same faults, with every cut between `host`, the only one of its cluster, and the clients.
-pub fn cut_from_clients(schedule: Schedule, host: &str) -> Schedule {
-    let turned = |step: Step| match between_clients_and(host, &step.fault) {
+pub fn partition_from_clients(schedule: Schedule, host: &str) -> Schedule {
+    let convert_step = |step: Step| match client_partition(host, &step.fault) {
         // A cut between sides aims at nobody whose write it could wait for.
         Some(fault) => Step { mid_sync: false, fault, ..step },
         None => step,
     };
-    schedule.into_iter().map(turned).collect()
+    schedule.into_iter().map(convert_step).collect()
 }
 
-fn between_clients_and(host: &str, fault: &Fault) -> Option<Fault> {
+fn client_partition(host: &str, fault: &Fault) -> Option<Fault> {
     let (host, clients) = (vec![host.to_owned()], vec![CLIENTS.to_owned()]);
     Some(match fault {
         Fault::Cut { kind, .. } | Fault::CutLinks { kind, .. } | Fault::Isolate { kind, .. } => {
@@ -42,19 +44,19 @@ fn between_clients_and(host: &str, fault: &Fault) -> Option<Fault> {
 
 #[cfg(test)]
 mod tests {
-    use super::cut_from_clients;
-    use crate::tests::{ALL, cluster, rng, seconds};
+    use super::partition_from_clients;
+    use crate::tests::{ALL_NEMESES, cluster, rng, seconds};
     use crate::{CLIENTS, Cluster};
 
     #[test]
-    fn every_cut_of_a_lone_host_is_between_it_and_the_clients_and_other_faults_stay() {
+    fn converts_partitions_to_client_partitions_and_keeps_other_faults() {
         let cluster = Cluster { redis: None, leads: false, ..cluster(1) };
-        for nemesis in ALL {
-            let drawn = (nemesis.schedule)(&mut rng(1), &cluster, seconds(30));
-            for (before, after) in drawn.iter().zip(cut_from_clients(drawn.clone(), "n1")) {
-                assert_eq!(after.fault.flaw(&cluster), None, "{}: {}", nemesis.name, after.fault);
+        for nemesis in ALL_NEMESES {
+            let schedule = (nemesis.schedule)(&mut rng(1), &cluster, seconds(30));
+            for (before, after) in schedule.iter().zip(partition_from_clients(schedule.clone(), "n1")) {
+                assert_eq!(after.fault.validation_error(&cluster), None, "{}: {}", nemesis.name, after.fault);
                 assert_eq!(after.fault.family(), before.fault.family());
-                if before.fault.cut_kind().is_none() {
+                if before.fault.partition_kind().is_none() {
                     assert_eq!(after, *before);
                     continue;
                 }

@@ -8,6 +8,8 @@ use std::ops::Range;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
+#[doc(hidden)]
+pub use crate::compat::in_lull::*;
 use crate::{Nemesis, Schedule};
 
 /// The name on the command line. It breaks nothing, but says when clients rest, so that it has no schedule.
@@ -19,7 +21,7 @@ pub const LULL: Nemesis = Nemesis {
 };
 
 /// Draws when nobody asks in a main phase of so many milliseconds: the last time is its end.
-pub fn draw(rng: &mut ChaCha8Rng, length_ms: u64) -> Vec<Range<u64>> {
+pub fn generate_lulls(rng: &mut ChaCha8Rng, length_ms: u64) -> Vec<Range<u64>> {
     let unit_ms = (length_ms / 10).clamp(1, 1000);
     let mut lulls = Vec::new();
     let mut until_ms = length_ms;
@@ -35,18 +37,18 @@ pub fn draw(rng: &mut ChaCha8Rng, length_ms: u64) -> Vec<Range<u64>> {
 
 #[cfg(test)]
 mod tests {
-    use super::draw;
+    use super::generate_lulls;
     use crate::tests::rng;
 
     #[test]
-    fn clients_rest_at_the_end_and_ask_most_of_the_time() {
+    fn clients_are_idle_at_the_end_but_not_throughout() {
         for seed in 0..50 {
             for length_ms in [10, 2000, 30_000] {
-                let lulls = draw(&mut rng(seed), length_ms);
+                let lulls = generate_lulls(&mut rng(seed), length_ms);
                 assert_eq!(lulls[0].end, length_ms);
-                assert!(lulls.windows(2).all(|two| two[1].end < two[0].start), "{lulls:?}");
-                let rest_ms: u64 = lulls.iter().map(|lull| lull.end - lull.start).sum();
-                assert!(rest_ms * 4 < length_ms * 3, "{lulls:?} of {length_ms} ms");
+                assert!(lulls.windows(2).all(|pair| pair[1].end < pair[0].start), "{lulls:?}");
+                let idle_ms: u64 = lulls.iter().map(|lull| lull.end - lull.start).sum();
+                assert!(idle_ms * 4 < length_ms * 3, "{lulls:?} of {length_ms} ms");
             }
         }
     }

@@ -4,8 +4,8 @@
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
-use crate::episodes::one_each;
-use crate::target::Spec;
+use crate::episodes::fault_per_episode;
+use crate::target::TargetSpec;
 use crate::{Cluster, Fault, MessageFault, Nemesis, Phase, Schedule};
 
 /// Messages are lost.
@@ -13,7 +13,7 @@ pub const LOSS: Nemesis = Nemesis {
     name: "loss",
     about: "drops some messages",
     families: &["loss"],
-    schedule: |rng, cluster, phase| schedule(rng, cluster, phase, MessageFault::Loss),
+    schedule: |rng, cluster, phase| message_fault_schedule(rng, cluster, phase, MessageFault::Loss),
 };
 
 /// Messages arrive twice.
@@ -21,7 +21,7 @@ pub const DUPLICATION: Nemesis = Nemesis {
     name: "duplication",
     about: "delivers some messages between nodes twice",
     families: &["duplication"],
-    schedule: |rng, cluster, phase| schedule(rng, cluster, phase, MessageFault::Duplication),
+    schedule: |rng, cluster, phase| message_fault_schedule(rng, cluster, phase, MessageFault::Duplication),
 };
 
 /// Messages are overtaken.
@@ -29,7 +29,7 @@ pub const REORDERING: Nemesis = Nemesis {
     name: "reordering",
     about: "delivers some messages between nodes out of order",
     families: &["reordering"],
-    schedule: |rng, cluster, phase| schedule(rng, cluster, phase, MessageFault::Reordering),
+    schedule: |rng, cluster, phase| message_fault_schedule(rng, cluster, phase, MessageFault::Reordering),
 };
 
 /// Messages are damaged.
@@ -37,7 +37,7 @@ pub const CORRUPTION: Nemesis = Nemesis {
     name: "corruption",
     about: "corrupts some messages, which checksums must detect",
     families: &["corruption"],
-    schedule: |rng, cluster, phase| schedule(rng, cluster, phase, MessageFault::Corruption),
+    schedule: |rng, cluster, phase| message_fault_schedule(rng, cluster, phase, MessageFault::Corruption),
 };
 
 /// Messages are late, or come again late.
@@ -49,10 +49,10 @@ pub const LATE: Nemesis = Nemesis {
     about: "delays individual messages between nodes by up to 2.5 seconds, or delivers a late duplicate",
     families: &["reordering", "duplication"],
     schedule: |rng, cluster, phase| {
-        one_each(rng, phase, |rng| {
-            let hosts = Spec::one_of(&SPECS, rng, cluster);
-            let mishap = if rng.random() { MessageFault::Delay } else { MessageFault::Echo };
-            Fault::Weather { hosts, mishap, permille: rng.random_range(5..=150) }
+        fault_per_episode(rng, phase, |rng| {
+            let hosts = TargetSpec::select_from_any(&TARGET_SPECS, rng, cluster);
+            let message_fault = if rng.random() { MessageFault::Delay } else { MessageFault::Echo };
+            Fault::Weather { hosts, mishap: message_fault, permille: rng.random_range(5..=150) }
         })
     },
 };
@@ -63,19 +63,25 @@ pub const BANDWIDTH: Nemesis = Nemesis {
     about: "limits the bandwidth of links, so that messages queue and arrive late",
     families: &["slow"],
     schedule: |rng, cluster, phase| {
-        one_each(rng, phase, |rng| {
-            let hosts = Spec::one_of(&SPECS, rng, cluster);
+        fault_per_episode(rng, phase, |rng| {
+            let hosts = TargetSpec::select_from_any(&TARGET_SPECS, rng, cluster);
             Fault::Throttle { hosts, bytes_per_s: 250 << rng.random_range(0..6) }
         })
     },
 };
 
-const SPECS: [Spec; 4] = [Spec::AnyHost, Spec::Minority, Spec::AllHosts, Spec::AllHosts];
+const TARGET_SPECS: [TargetSpec; 4] =
+    [TargetSpec::AnyHost, TargetSpec::Minority, TargetSpec::AllHosts, TargetSpec::AllHosts];
 
 /// On the links of one host or of all; from one message in a hundred to two of five.
-fn schedule(rng: &mut ChaCha8Rng, cluster: &Cluster, phase: Phase, mishap: MessageFault) -> Schedule {
-    one_each(rng, phase, |rng| {
-        let hosts = Spec::one_of(&SPECS, rng, cluster);
-        Fault::Weather { hosts, mishap, permille: rng.random_range(10..=400) }
+fn message_fault_schedule(
+    rng: &mut ChaCha8Rng,
+    cluster: &Cluster,
+    phase: Phase,
+    message_fault: MessageFault,
+) -> Schedule {
+    fault_per_episode(rng, phase, |rng| {
+        let hosts = TargetSpec::select_from_any(&TARGET_SPECS, rng, cluster);
+        Fault::Weather { hosts, mishap: message_fault, permille: rng.random_range(10..=400) }
     })
 }

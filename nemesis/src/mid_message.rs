@@ -10,8 +10,8 @@ use rand::Rng;
 use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
 
-use crate::episodes::numbered;
-use crate::partition::kind;
+use crate::episodes::into_schedule;
+use crate::partition::random_cut_kind;
 use crate::{Fault, Nemesis, Phase, Schedule, Target};
 
 /// The ends of messages that are under way are hit.
@@ -19,7 +19,7 @@ pub const MID_MESSAGE: Nemesis = Nemesis {
     name: "mid-message",
     about: "isolates, pauses or kills the sender or receiver of a message in flight, cycling through message types",
     families: &["partition", "crash", "pause"],
-    schedule: |rng, _, phase| schedule(rng, phase, fault),
+    schedule: |rng, _, phase| mid_message_schedule(rng, phase, random_fault),
 };
 
 /// The same for systems that live with dead processes, and not with cuts.
@@ -27,31 +27,33 @@ pub const MID_MESSAGE_CRASH: Nemesis = Nemesis {
     name: "mid-message-crash",
     about: "kills the sender or receiver of a message in flight, cycling through message types",
     families: &["crash"],
-    schedule: |rng, _, phase| schedule(rng, phase, |rng| Fault::Crash { hosts: vec![end(rng)] }),
+    schedule: |rng, _, phase| {
+        mid_message_schedule(rng, phase, |rng| Fault::Crash { hosts: vec![random_endpoint(rng)] })
+    },
 };
 
 /// Between two faults.
-const APART_MS: RangeInclusive<u64> = 100..=1200;
+const GAP_MS: RangeInclusive<u64> = 100..=1200;
 
 /// How long they last: less than it takes to miss a heartbeat, as a process that is started again at once; about as long as it takes to
 /// elect a leader; longer than any lease.
-const LENGTHS_MS: [RangeInclusive<u64>; 3] = [60..=200, 200..=900, 1200..=2500];
+const DURATIONS_MS: [RangeInclusive<u64>; 3] = [60..=200, 200..=900, 1200..=2500];
 
 /// One fault after another, each of which waits for a message.
-fn schedule(rng: &mut ChaCha8Rng, phase: Phase, draw: fn(&mut ChaCha8Rng) -> Fault) -> Schedule {
+fn mid_message_schedule(rng: &mut ChaCha8Rng, phase: Phase, generate_fault: fn(&mut ChaCha8Rng) -> Fault) -> Schedule {
     let length_ms = u64::try_from(phase.length.as_millis()).unwrap_or(u64::MAX);
-    let (mut faults, mut from_ms) = (Vec::new(), 0);
+    let (mut faults, mut end_ms) = (Vec::new(), 0);
     loop {
-        let at_ms = from_ms + rng.random_range(APART_MS);
-        let range_ms = LENGTHS_MS.choose(rng).expect("the list is not empty").clone();
+        let at_ms = end_ms + rng.random_range(GAP_MS);
+        let range_ms = DURATIONS_MS.choose(rng).expect("the list is not empty").clone();
         let lasts_ms = rng.random_range(range_ms);
-        from_ms = at_ms + lasts_ms;
-        if from_ms > length_ms {
+        end_ms = at_ms + lasts_ms;
+        if end_ms > length_ms {
             break;
         }
-        faults.push((at_ms, lasts_ms, draw(rng)));
+        faults.push((at_ms, lasts_ms, generate_fault(rng)));
     }
-    let mut schedule = numbered(faults);
+    let mut schedule = into_schedule(faults);
     for step in &mut schedule {
         step.mid_sync = true;
     }
@@ -59,14 +61,14 @@ fn schedule(rng: &mut ChaCha8Rng, phase: Phase, draw: fn(&mut ChaCha8Rng) -> Fau
 }
 
 /// Either end of the message.
-fn end(rng: &mut ChaCha8Rng) -> Target {
+fn random_endpoint(rng: &mut ChaCha8Rng) -> Target {
     if rng.random() { Target::Sender } else { Target::Receiver }
 }
 
-fn fault(rng: &mut ChaCha8Rng) -> Fault {
-    let hosts = vec![end(rng)];
+fn random_fault(rng: &mut ChaCha8Rng) -> Fault {
+    let hosts = vec![random_endpoint(rng)];
     match rng.random_range(0..100) {
-        0..45 => Fault::Isolate { kind: kind(rng), hosts },
+        0..45 => Fault::Isolate { kind: random_cut_kind(rng), hosts },
         45..75 => Fault::Crash { hosts },
         _ => Fault::Pause { hosts },
     }
@@ -79,13 +81,14 @@ mod tests {
     use crate::tests::{cluster, rng, seconds};
 
     #[test]
-    fn every_fault_waits_for_a_message_and_they_come_one_after_another() {
+    fn faults_wait_for_a_message_and_do_not_overlap() {
         for seed in 0..20 {
             let schedule = (MID_MESSAGE.schedule)(&mut rng(seed), &cluster(5), seconds(30));
             assert!(schedule.len() > 8, "{schedule:?}");
-            assert!(schedule.windows(2).all(|two| two[0].ends_ms() <= two[1].at_ms), "{schedule:?}");
-            let waits = schedule.iter().all(|step| step.mid_sync && step.fault.targets()[0].is_of_message());
-            assert!(waits, "{schedule:?}");
+            assert!(schedule.windows(2).all(|pair| pair[0].ends_ms() <= pair[1].at_ms), "{schedule:?}");
+            let all_wait_for_message =
+                schedule.iter().all(|step| step.mid_sync && step.fault.targets()[0].is_message_endpoint());
+            assert!(all_wait_for_message, "{schedule:?}");
             let crashes = (MID_MESSAGE_CRASH.schedule)(&mut rng(seed), &cluster(5), seconds(30));
             assert!(crashes.len() > 8 && crashes.iter().all(|step| matches!(step.fault, Fault::Crash { .. })));
         }

@@ -9,9 +9,9 @@ use std::ops::RangeInclusive;
 
 use rand::Rng;
 
-use crate::episodes::numbered;
-use crate::partition::kind;
-use crate::target::Spec;
+use crate::episodes::into_schedule;
+use crate::partition::random_cut_kind;
+use crate::target::TargetSpec;
 use crate::{Fault, Nemesis};
 
 /// Hosts are cut off while they write.
@@ -20,24 +20,24 @@ pub const MID_WRITE: Nemesis = Nemesis {
     about: "partitions one node, the leader, a minority or Redis in the middle of a write, usually briefly",
     families: &["partition"],
     schedule: |rng, cluster, phase| {
-        let specs = if cluster.redis.is_some() { ON_REDIS } else { ON_NODES };
+        let specs = if cluster.redis.is_some() { REDIS_TARGETS } else { NODE_TARGETS };
         let length_ms = u64::try_from(phase.length.as_millis()).unwrap_or(u64::MAX);
-        let (mut faults, mut from_ms) = (Vec::new(), 0);
+        let (mut faults, mut end_ms) = (Vec::new(), 0);
         loop {
-            let at_ms = from_ms + rng.random_range(APART_MS);
+            let at_ms = end_ms + rng.random_range(GAP_MS);
             let is_long = rng.random_ratio(1, LONG_ONE_IN);
             let lasts_ms = rng.random_range(if is_long { LONG_MS } else { SHORT_MS });
-            from_ms = at_ms + lasts_ms;
-            if from_ms > length_ms {
+            end_ms = at_ms + lasts_ms;
+            if end_ms > length_ms {
                 break;
             }
             faults.push((
                 at_ms,
                 lasts_ms,
-                Fault::Isolate { kind: kind(rng), hosts: Spec::one_of(&specs, rng, cluster) },
+                Fault::Isolate { kind: random_cut_kind(rng), hosts: TargetSpec::select_from_any(&specs, rng, cluster) },
             ));
         }
-        let mut schedule = numbered(faults);
+        let mut schedule = into_schedule(faults);
         for step in &mut schedule {
             step.mid_sync = true;
         }
@@ -46,14 +46,14 @@ pub const MID_WRITE: Nemesis = Nemesis {
 };
 
 /// Who is cut off: whoever writes.
-const ON_NODES: [Spec; 4] = [Spec::One, Spec::One, Spec::Leader, Spec::Minority];
+const NODE_TARGETS: [TargetSpec; 4] = [TargetSpec::One, TargetSpec::One, TargetSpec::Leader, TargetSpec::Minority];
 
 /// The same where the writes are Redis': what it was asked for is done, and nobody hears of it. Not each time, since nobody gets
 /// anything done then.
-const ON_REDIS: [Spec; 4] = [Spec::Redis, Spec::One, Spec::One, Spec::Minority];
+const REDIS_TARGETS: [TargetSpec; 4] = [TargetSpec::Redis, TargetSpec::One, TargetSpec::One, TargetSpec::Minority];
 
 /// Between two cuts.
-const APART_MS: RangeInclusive<u64> = 100..=900;
+const GAP_MS: RangeInclusive<u64> = 100..=900;
 
 /// How long most of them last: some not as long as a time-out, some as long as it takes to elect a leader.
 const SHORT_MS: RangeInclusive<u64> = 50..=800;
@@ -69,18 +69,23 @@ mod tests {
     use crate::tests::{cluster, rng, seconds};
 
     #[test]
-    fn where_redis_writes_redis_is_cut_off_now_and_then() {
+    fn sometimes_isolates_redis_in_a_cluster_with_redis() {
         let schedule = (MID_WRITE.schedule)(&mut rng(1), &cluster(5), seconds(300));
-        let redis = schedule.iter().filter(|step| step.fault.targets() == [Target::Host("redis".into())]).count();
-        assert!((schedule.len() / 8..schedule.len() / 2).contains(&redis), "{redis} of {}", schedule.len());
+        let redis_faults =
+            schedule.iter().filter(|step| step.fault.targets() == [Target::Host("redis".into())]).count();
+        assert!(
+            (schedule.len() / 8..schedule.len() / 2).contains(&redis_faults),
+            "{redis_faults} of {}",
+            schedule.len()
+        );
     }
 
     #[test]
-    fn every_cut_waits_for_a_write_and_most_but_not_all_are_over_in_a_moment() {
+    fn partitions_wait_for_a_write_and_are_mostly_short() {
         let schedules = (0..20).map(|seed| (MID_WRITE.schedule)(&mut rng(seed), &cluster(5), seconds(30)));
         let steps: Vec<_> = schedules.flatten().collect();
         assert!(steps.iter().all(|step| step.mid_sync));
-        let long = steps.iter().filter(|step| LONG_MS.contains(&step.lasts_ms)).count();
-        assert!((steps.len() / 8..steps.len() / 2).contains(&long), "{long} of {} are long", steps.len());
+        let long_count = steps.iter().filter(|step| LONG_MS.contains(&step.lasts_ms)).count();
+        assert!((steps.len() / 8..steps.len() / 2).contains(&long_count), "{long_count} of {} are long", steps.len());
     }
 }

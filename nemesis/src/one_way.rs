@@ -6,8 +6,8 @@
 
 use rand::Rng;
 
-use crate::episodes::one_each;
-use crate::target::some;
+use crate::episodes::fault_per_episode;
+use crate::target::sample_hosts;
 use crate::{Fault, Nemesis};
 
 /// One host deaf, one host mute, or one half deaf to the other.
@@ -16,12 +16,12 @@ pub const ONE_WAY: Nemesis = Nemesis {
     about: "drops messages from some hosts to others, but not in the opposite direction",
     families: &["one-way"],
     schedule: |rng, cluster, phase| {
-        one_each(rng, phase, |rng| {
+        fault_per_episode(rng, phase, |rng| {
             let hosts = cluster.hosts();
             let size = if rng.random() { 1 } else { hosts.len() / 2 };
-            let some = some(rng, &hosts, size);
-            let rest = hosts.into_iter().filter(|host| !some.contains(host)).collect();
-            if rng.random() { Fault::OneWay { from: some, to: rest } } else { Fault::OneWay { from: rest, to: some } }
+            let side = sample_hosts(rng, &hosts, size);
+            let rest = hosts.into_iter().filter(|host| !side.contains(host)).collect();
+            if rng.random() { Fault::OneWay { from: side, to: rest } } else { Fault::OneWay { from: rest, to: side } }
         })
     },
 };
@@ -32,10 +32,10 @@ pub const ONE_WAY_LINK: Nemesis = Nemesis {
     about: "drops messages from one node to one other node, but not in the opposite direction",
     families: &["one-way"],
     schedule: |rng, cluster, phase| {
-        one_each(rng, phase, |rng| {
-            let from = some(rng, &cluster.nodes, 1);
+        fault_per_episode(rng, phase, |rng| {
+            let from = sample_hosts(rng, &cluster.nodes, 1);
             let others: Vec<String> = cluster.hosts().into_iter().filter(|host| *host != from[0]).collect();
-            Fault::OneWay { from, to: some(rng, &others, 1) }
+            Fault::OneWay { from, to: sample_hosts(rng, &others, 1) }
         })
     },
 };

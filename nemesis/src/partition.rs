@@ -9,8 +9,8 @@ use rand::Rng;
 use rand::seq::{IndexedRandom, SliceRandom};
 use rand_chacha::ChaCha8Rng;
 
-use crate::episodes::one_each;
-use crate::target::{Spec, some};
+use crate::episodes::fault_per_episode;
+use crate::target::{TargetSpec, sample_hosts};
 use crate::{CLIENTS, Cluster, CutKind, Fault, Nemesis, Phase, Schedule};
 
 /// Cuts of a random shape and kind, one after another.
@@ -20,9 +20,17 @@ pub const PARTITION: Nemesis = Nemesis {
          or dropped",
     families: FAMILIES,
     schedule: |rng, cluster, phase| {
-        let shapes: &[Shape] =
-            &[halves, isolate_one, leader_alone, redis_alone, clients_aside, uniform_size, bridge, majorities_ring];
-        one_each(rng, phase, |rng| shapes.choose(rng).expect("the list of shapes is not empty")(rng, cluster))
+        let shapes: &[Shape] = &[
+            halves,
+            isolate_one,
+            isolate_leader,
+            isolate_redis,
+            halves_with_clients,
+            uniform_size,
+            bridge,
+            majorities_ring,
+        ];
+        fault_per_episode(rng, phase, |rng| shapes.choose(rng).expect("the list of shapes is not empty")(rng, cluster))
     },
 };
 
@@ -31,7 +39,7 @@ pub const HALVES: Nemesis = Nemesis {
     name: "halves",
     about: "partitions the hosts into two random halves",
     families: FAMILIES,
-    schedule: |rng, cluster, phase| shaped(rng, cluster, phase, halves),
+    schedule: |rng, cluster, phase| schedule_with_shape(rng, cluster, phase, halves),
 };
 
 /// One node alone.
@@ -39,7 +47,7 @@ pub const ISOLATE_ONE: Nemesis = Nemesis {
     name: "isolate-one",
     about: "isolates one node from the rest of the cluster",
     families: FAMILIES,
-    schedule: |rng, cluster, phase| shaped(rng, cluster, phase, isolate_one),
+    schedule: |rng, cluster, phase| schedule_with_shape(rng, cluster, phase, isolate_one),
 };
 
 /// Sides of any size, each size equally likely.
@@ -47,7 +55,7 @@ pub const UNIFORM_SIZE: Nemesis = Nemesis {
     name: "uniform-size",
     about: "partitions off a random set of hosts, with every set size equally likely",
     families: FAMILIES,
-    schedule: |rng, cluster, phase| shaped(rng, cluster, phase, uniform_size),
+    schedule: |rng, cluster, phase| schedule_with_shape(rng, cluster, phase, uniform_size),
 };
 
 /// Several sides.
@@ -55,7 +63,7 @@ pub const UNIFORM_BLOCK: Nemesis = Nemesis {
     name: "uniform-block",
     about: "partitions the hosts into two or more groups, assigning each host at random",
     families: FAMILIES,
-    schedule: |rng, cluster, phase| shaped(rng, cluster, phase, uniform_block),
+    schedule: |rng, cluster, phase| schedule_with_shape(rng, cluster, phase, uniform_block),
 };
 
 /// Two halves that one node still reaches.
@@ -63,7 +71,7 @@ pub const BRIDGE: Nemesis = Nemesis {
     name: "bridge",
     about: "partitions the hosts into two halves, with one node connected to both",
     families: FAMILIES,
-    schedule: |rng, cluster, phase| shaped(rng, cluster, phase, bridge),
+    schedule: |rng, cluster, phase| schedule_with_shape(rng, cluster, phase, bridge),
 };
 
 /// Every host sees a majority, and no two see the same.
@@ -71,7 +79,7 @@ pub const MAJORITIES_RING: Nemesis = Nemesis {
     name: "majorities-ring",
     about: "partitions the network so that every host reaches a different majority",
     families: FAMILIES,
-    schedule: |rng, cluster, phase| shaped(rng, cluster, phase, majorities_ring),
+    schedule: |rng, cluster, phase| schedule_with_shape(rng, cluster, phase, majorities_ring),
 };
 
 const FAMILIES: &[&str] = &["partition"];
@@ -79,56 +87,56 @@ const FAMILIES: &[&str] = &["partition"];
 /// Draws a cut.
 type Shape = fn(&mut ChaCha8Rng, &Cluster) -> Fault;
 
-fn shaped(rng: &mut ChaCha8Rng, cluster: &Cluster, phase: Phase, shape: Shape) -> Schedule {
-    one_each(rng, phase, |rng| shape(rng, cluster))
+fn schedule_with_shape(rng: &mut ChaCha8Rng, cluster: &Cluster, phase: Phase, shape: Shape) -> Schedule {
+    fault_per_episode(rng, phase, |rng| shape(rng, cluster))
 }
 
 /// A stall or a drop.
-pub(crate) fn kind(rng: &mut ChaCha8Rng) -> CutKind {
+pub(crate) fn random_cut_kind(rng: &mut ChaCha8Rng) -> CutKind {
     if rng.random() { CutKind::Stall } else { CutKind::Drop }
 }
 
 /// `side` against all other hosts of the system.
-pub(crate) fn against_the_rest(rng: &mut ChaCha8Rng, cluster: &Cluster, side: Vec<String>) -> Fault {
+pub(crate) fn partition_from_rest(rng: &mut ChaCha8Rng, cluster: &Cluster, side: Vec<String>) -> Fault {
     let rest = cluster.hosts().into_iter().filter(|host| !side.contains(host)).collect();
-    Fault::Cut { kind: kind(rng), sides: vec![side, rest] }
+    Fault::Cut { kind: random_cut_kind(rng), sides: vec![side, rest] }
 }
 
 /// Every host on one of two sides of the same size, or nearly.
 fn halves(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
     let hosts = cluster.hosts();
-    let side = some(rng, &hosts, hosts.len() / 2);
-    against_the_rest(rng, cluster, side)
+    let side = sample_hosts(rng, &hosts, hosts.len() / 2);
+    partition_from_rest(rng, cluster, side)
 }
 
 fn isolate_one(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
-    Fault::Isolate { kind: kind(rng), hosts: Spec::One.draw(rng, cluster) }
+    Fault::Isolate { kind: random_cut_kind(rng), hosts: TargetSpec::One.select(rng, cluster) }
 }
 
 /// Whoever leads alone; one node where nobody does.
-pub(crate) fn leader_alone(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
-    Fault::Isolate { kind: kind(rng), hosts: Spec::Leader.draw(rng, cluster) }
+pub(crate) fn isolate_leader(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
+    Fault::Isolate { kind: random_cut_kind(rng), hosts: TargetSpec::Leader.select(rng, cluster) }
 }
 
 /// Redis alone; one node where there is none.
-fn redis_alone(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
-    Fault::Isolate { kind: kind(rng), hosts: Spec::Redis.draw(rng, cluster) }
+fn isolate_redis(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
+    Fault::Isolate { kind: random_cut_kind(rng), hosts: TargetSpec::Redis.select(rng, cluster) }
 }
 
 /// Halves again, and the clients with one of them: the nodes of the other are not asked while it lasts.
-fn clients_aside(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
+fn halves_with_clients(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
     let hosts = cluster.hosts();
-    let side = some(rng, &hosts, hosts.len() / 2);
+    let side = sample_hosts(rng, &hosts, hosts.len() / 2);
     let mut rest: Vec<String> = hosts.into_iter().filter(|host| !side.contains(host)).collect();
     rest.push(CLIENTS.to_owned());
-    Fault::Cut { kind: kind(rng), sides: vec![side, rest] }
+    Fault::Cut { kind: random_cut_kind(rng), sides: vec![side, rest] }
 }
 
 fn uniform_size(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
     let hosts = cluster.hosts();
     let count = rng.random_range(1..hosts.len().max(2));
-    let side = some(rng, &hosts, count);
-    against_the_rest(rng, cluster, side)
+    let side = sample_hosts(rng, &hosts, count);
+    partition_from_rest(rng, cluster, side)
 }
 
 fn uniform_block(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
@@ -142,33 +150,33 @@ fn uniform_block(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
         sides.retain(|side| !side.is_empty());
         // One block of all hosts is no cut.
         if sides.len() >= hosts.len().min(2) {
-            return Fault::Cut { kind: kind(rng), sides };
+            return Fault::Cut { kind: random_cut_kind(rng), sides };
         }
     }
 }
 
 /// The node between the halves is on no side, and so is cut from nobody.
 fn bridge(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
-    let between = some(rng, &cluster.nodes, 1);
-    let mut hosts: Vec<String> = cluster.hosts().into_iter().filter(|host| !between.contains(host)).collect();
+    let bridge_node = sample_hosts(rng, &cluster.nodes, 1);
+    let mut hosts: Vec<String> = cluster.hosts().into_iter().filter(|host| !bridge_node.contains(host)).collect();
     hosts.shuffle(rng);
     let rest = hosts.split_off(hosts.len() / 2);
-    Fault::Cut { kind: kind(rng), sides: vec![hosts, rest] }
+    Fault::Cut { kind: random_cut_kind(rng), sides: vec![hosts, rest] }
 }
 
 /// The hosts stand in a random ring, and each keeps only the links to those at most about a quarter of the ring away, as many as
 /// it takes to reach a majority with itself.
-fn majorities_ring(dice: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
+fn majorities_ring(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
     let mut ring = cluster.hosts();
-    ring.shuffle(dice);
+    ring.shuffle(rng);
     let size = ring.len();
     // A majority without oneself is at least half of the ring: half of that on either side, or one more if that is no whole number.
     let reach = (size / 2).div_ceil(2);
     let mut links = Vec::new();
     for a in 0..size {
         for b in a + 1..size {
-            let apart = (b - a).min(size - (b - a));
-            if apart > reach {
+            let distance = (b - a).min(size - (b - a));
+            if distance > reach {
                 links.push((ring[a].clone(), ring[b].clone()));
             }
         }
@@ -177,7 +185,7 @@ fn majorities_ring(dice: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
         // Three hosts: one cut link leaves everybody a majority. Two have no such ring, and lose each other.
         links.push((a.clone(), b.clone()));
     }
-    Fault::CutLinks { kind: kind(dice), links }
+    Fault::CutLinks { kind: random_cut_kind(rng), links }
 }
 
 #[cfg(test)]
@@ -196,12 +204,12 @@ mod tests {
     }
 
     #[test]
-    fn every_cut_between_all_hosts_holds_every_host_once() {
+    fn full_partitions_contain_every_host_exactly_once() {
         for seed in 0..200 {
             for shape in [halves, uniform_size, uniform_block] {
-                let mut all = sides(shape, seed).concat();
-                all.sort();
-                assert_eq!(all, cluster(5).hosts(), "seed {seed}");
+                let mut hosts = sides(shape, seed).concat();
+                hosts.sort();
+                assert_eq!(hosts, cluster(5).hosts(), "seed {seed}");
             }
             assert_eq!(sides(uniform_size, seed).len(), 2);
             assert!(sides(uniform_block, seed).len() >= 2, "seed {seed} generates no partition");
@@ -210,7 +218,7 @@ mod tests {
     }
 
     #[test]
-    fn uniform_size_draws_every_size_and_uniform_block_more_than_two_sides() {
+    fn uniform_size_covers_every_size_and_uniform_block_can_exceed_two_sides() {
         let sizes: BTreeSet<usize> = (0..200).map(|seed| sides(uniform_size, seed)[0].len()).collect();
         assert_eq!(sizes, (1..=5).collect());
         assert!((0..200).any(|seed| sides(uniform_block, seed).len() > 2));
@@ -225,49 +233,49 @@ mod tests {
     }
 
     #[test]
-    fn in_a_ring_of_majorities_every_node_reaches_a_majority_and_no_two_the_same() {
+    fn majorities_ring_gives_every_node_a_distinct_majority() {
         for nodes in [3, 4, 5, 7, 9] {
             let cluster = crate::Cluster { redis: None, ..cluster(nodes) };
             let Fault::CutLinks { links, .. } = majorities_ring(&mut rng(3), &cluster) else {
                 panic!("expected a link partition")
             };
             let nodes = cluster.nodes;
-            let reached: BTreeSet<Vec<&String>> = nodes
+            let reachable_sets: BTreeSet<Vec<&String>> = nodes
                 .iter()
-                .map(|me| {
-                    let apart =
-                        |peer: &String| links.iter().any(|(a, b)| (a == me && b == peer) || (b == me && a == peer));
-                    nodes.iter().filter(|peer| !apart(peer)).collect()
+                .map(|node| {
+                    let is_partitioned =
+                        |peer: &String| links.iter().any(|(a, b)| (a == node && b == peer) || (b == node && a == peer));
+                    nodes.iter().filter(|peer| !is_partitioned(peer)).collect()
                 })
                 .collect();
             if nodes.len() > 3 {
-                assert_eq!(reached.len(), nodes.len(), "two nodes reach the same majority");
+                assert_eq!(reachable_sets.len(), nodes.len(), "two nodes reach the same majority");
             }
-            assert!(reached.iter().all(|seen| seen.len() * 2 > nodes.len()));
+            assert!(reachable_sets.iter().all(|reachable| reachable.len() * 2 > nodes.len()));
         }
     }
 
     #[test]
-    fn partition_draws_every_shape_and_both_kinds() {
-        let mut seen = BTreeSet::new();
+    fn partition_generates_every_shape_and_both_kinds() {
+        let mut combinations = BTreeSet::new();
         for seed in 0..50 {
             for step in (PARTITION.schedule)(&mut rng(seed), &cluster(5), seconds(30)) {
-                let stalls = step.fault.cut_kind() == Some(CutKind::Stall);
+                let is_stall = step.fault.partition_kind() == Some(CutKind::Stall);
                 let shape = match &step.fault {
                     Fault::Isolate { hosts, .. } => match hosts[0].to_string().as_str() {
-                        aimed @ ("redis" | "leader") => aimed.to_owned(),
+                        target @ ("redis" | "leader") => target.to_owned(),
                         _ => "node".to_owned(),
                     },
                     Fault::Cut { sides, .. } => format!("{} hosts", sides.concat().len()),
                     _ => "links".to_owned(),
                 };
-                seen.insert((shape, stalls));
+                combinations.insert((shape, is_stall));
             }
         }
         assert_eq!(
-            seen.len(),
+            combinations.len(),
             14,
-            "node, leader, Redis, bridge, all hosts, all with the clients, links; each twice: {seen:?}"
+            "node, leader, Redis, bridge, all hosts, all with the clients, links; each twice: {combinations:?}"
         );
     }
 }

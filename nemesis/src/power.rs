@@ -5,8 +5,8 @@ use std::ops::RangeInclusive;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
-use crate::episodes::{numbered, one_each_mid_sync};
-use crate::target::{Spec, some};
+use crate::episodes::{fault_per_episode_mid_sync, into_schedule};
+use crate::target::{TargetSpec, sample_hosts};
 use crate::{Cluster, Fault, Nemesis, Target};
 
 /// Hosts lose power, some in the middle of a write.
@@ -15,9 +15,10 @@ pub const POWER_LOSS: Nemesis = Nemesis {
     about: "cuts the power of one host, a minority or all hosts; unsynced data is lost or partly written",
     families: &["power-loss"],
     schedule: |rng, cluster, phase| {
-        let specs = [Spec::Redis, Spec::AnyHost, Spec::AnyHost, Spec::Minority, Spec::AllHosts];
-        one_each_mid_sync(rng, phase, |rng| {
-            let hosts = Spec::one_of(&specs, rng, cluster);
+        let specs =
+            [TargetSpec::Redis, TargetSpec::AnyHost, TargetSpec::AnyHost, TargetSpec::Minority, TargetSpec::AllHosts];
+        fault_per_episode_mid_sync(rng, phase, |rng| {
+            let hosts = TargetSpec::select_from_any(&specs, rng, cluster);
             power_loss(rng, hosts)
         })
     },
@@ -40,17 +41,18 @@ pub const BLACKOUT: Nemesis = Nemesis {
     families: &["power-loss"],
     schedule: |rng, cluster, phase| {
         let length_ms = u64::try_from(phase.length.as_millis()).unwrap_or(u64::MAX);
-        let (mut faults, mut from_ms) = (Vec::new(), 0);
+        let (mut faults, mut end_ms) = (Vec::new(), 0);
         loop {
-            let (at_ms, lasts_ms) = (from_ms + rng.random_range(LIGHT_MS), rng.random_range(DARK_MS));
-            from_ms = at_ms + lasts_ms;
-            if from_ms > length_ms {
+            let (at_ms, lasts_ms) = (end_ms + rng.random_range(UPTIME_MS), rng.random_range(OUTAGE_MS));
+            end_ms = at_ms + lasts_ms;
+            if end_ms > length_ms {
                 break;
             }
-            let hosts = if rng.random() { Spec::AllHosts.draw(rng, cluster) } else { most(rng, cluster) };
+            let hosts =
+                if rng.random() { TargetSpec::AllHosts.select(rng, cluster) } else { random_majority(rng, cluster) };
             faults.push((at_ms, lasts_ms, power_loss(rng, hosts)));
         }
-        let mut schedule = numbered(faults);
+        let mut schedule = into_schedule(faults);
         for step in &mut schedule {
             step.mid_sync = true;
         }
@@ -59,17 +61,17 @@ pub const BLACKOUT: Nemesis = Nemesis {
 };
 
 /// How long the power is there between two blackouts: some come before all have found together again.
-const LIGHT_MS: RangeInclusive<u64> = 500..=2500;
+const UPTIME_MS: RangeInclusive<u64> = 500..=2500;
 
 /// How long a blackout lasts, with the time for which it waits for a write.
-const DARK_MS: RangeInclusive<u64> = 200..=900;
+const OUTAGE_MS: RangeInclusive<u64> = 200..=900;
 
 /// A majority of the nodes, or all but one.
-fn most(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Vec<Target> {
-    let nodes = cluster.nodes.len();
-    let majority = nodes / 2 + 1;
-    let count = rng.random_range(majority..=majority.max(nodes - 1));
-    some(rng, &cluster.nodes, count).into_iter().map(Target::Host).collect()
+fn random_majority(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Vec<Target> {
+    let node_count = cluster.nodes.len();
+    let majority = node_count / 2 + 1;
+    let count = rng.random_range(majority..=majority.max(node_count - 1));
+    sample_hosts(rng, &cluster.nodes, count).into_iter().map(Target::Host).collect()
 }
 
 /// A machine burns down, and an empty one takes its place.
@@ -78,8 +80,10 @@ pub const AMNESIA: Nemesis = Nemesis {
     about: "erases the disk of one node or Redis and restarts it",
     families: &["amnesia"],
     schedule: |rng, cluster, phase| {
-        let specs = [Spec::One, Spec::Redis];
-        one_each_mid_sync(rng, phase, |rng| Fault::Amnesia { hosts: Spec::one_of(&specs, rng, cluster) })
+        let specs = [TargetSpec::One, TargetSpec::Redis];
+        fault_per_episode_mid_sync(rng, phase, |rng| Fault::Amnesia {
+            hosts: TargetSpec::select_from_any(&specs, rng, cluster),
+        })
     },
 };
 
@@ -89,7 +93,7 @@ mod tests {
     use crate::tests::{cluster, rng, seconds};
 
     #[test]
-    fn a_blackout_takes_a_majority_at_least_in_the_middle_of_a_write() {
+    fn blackout_targets_at_least_a_majority_during_a_write() {
         for seed in 0..20 {
             let schedule = (BLACKOUT.schedule)(&mut rng(seed), &cluster(5), seconds(30));
             assert!(schedule.len() >= 8, "{} blackouts", schedule.len());

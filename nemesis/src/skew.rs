@@ -7,8 +7,8 @@
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
-use crate::episodes::one_each;
-use crate::target::Spec;
+use crate::episodes::fault_per_episode;
+use crate::target::TargetSpec;
 use crate::{Fault, Nemesis, Skew};
 
 /// Clocks jump, drift or strobe, and are set right again.
@@ -17,29 +17,29 @@ pub const SKEW: Nemesis = Nemesis {
     about: "makes the clocks of one node, a minority, a majority or all nodes jump, drift or oscillate",
     families: &["skew"],
     schedule: |rng, cluster, phase| {
-        let specs = [Spec::One, Spec::Minority, Spec::Majority, Spec::All];
-        one_each(rng, phase, |rng| {
-            let hosts = Spec::one_of(&specs, rng, cluster);
-            Fault::Skew { hosts, clock: clock(rng) }
+        let specs = [TargetSpec::One, TargetSpec::Minority, TargetSpec::Majority, TargetSpec::All];
+        fault_per_episode(rng, phase, |rng| {
+            let hosts = TargetSpec::select_from_any(&specs, rng, cluster);
+            Fault::Skew { hosts, clock: random_skew(rng) }
         })
     },
 };
 
-fn clock(rng: &mut ChaCha8Rng) -> Skew {
+fn random_skew(rng: &mut ChaCha8Rng) -> Skew {
     match rng.random_range(0..3) {
-        0 => Skew::Jump(either_way(rng, 3, 100_000)),
+        0 => Skew::Jump(random_signed(rng, 3, 100_000)),
         // Up to a fifth: far more than a crystal does, so that it shows within seconds.
-        1 => Skew::Drift(either_way(rng, 1000, 200_000)),
-        _ => Skew::Strobe(either_way(rng, 3, 10_000), 10 * rng.random_range(2..=100)),
+        1 => Skew::Drift(random_signed(rng, 1000, 200_000)),
+        _ => Skew::Strobe(random_signed(rng, 3, 10_000), 10 * rng.random_range(2..=100)),
     }
 }
 
-/// From `least` to `most`, every order of magnitude equally likely, ahead or back.
-fn either_way(rng: &mut ChaCha8Rng, least: i64, most: i64) -> i64 {
-    let mut size = least;
-    while size * 10 <= most && rng.random() {
-        size *= 10;
+/// From `min` to `max`, every order of magnitude equally likely, ahead or back.
+fn random_signed(rng: &mut ChaCha8Rng, min: i64, max: i64) -> i64 {
+    let mut magnitude = min;
+    while magnitude * 10 <= max && rng.random() {
+        magnitude *= 10;
     }
-    let size = rng.random_range(size..=(size * 10).min(most));
-    if rng.random() { size } else { -size }
+    let magnitude = rng.random_range(magnitude..=(magnitude * 10).min(max));
+    if rng.random() { magnitude } else { -magnitude }
 }

@@ -4,8 +4,8 @@
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
-use crate::episodes::one_each;
-use crate::target::Spec;
+use crate::episodes::fault_per_episode;
+use crate::target::TargetSpec;
 use crate::{Delay, Fault, Nemesis};
 
 /// Links slow down.
@@ -14,16 +14,16 @@ pub const SLOW: Nemesis = Nemesis {
     about: "adds constant, uniform or exponential latency to the messages of one host, a minority or all hosts",
     families: &["slow"],
     schedule: |rng, cluster, phase| {
-        let specs = [Spec::AnyHost, Spec::AnyHost, Spec::Minority, Spec::AllHosts];
-        one_each(rng, phase, |rng| {
-            let hosts = Spec::one_of(&specs, rng, cluster);
-            Fault::Slow { hosts, delay: delay(rng) }
+        let specs = [TargetSpec::AnyHost, TargetSpec::AnyHost, TargetSpec::Minority, TargetSpec::AllHosts];
+        fault_per_episode(rng, phase, |rng| {
+            let hosts = TargetSpec::select_from_any(&specs, rng, cluster);
+            Fault::Slow { hosts, delay: random_delay(rng) }
         })
     },
 };
 
 /// From a far data centre to beyond every deadline.
-fn delay(rng: &mut ChaCha8Rng) -> Delay {
+fn random_delay(rng: &mut ChaCha8Rng) -> Delay {
     match rng.random_range(0..3) {
         0 => Delay::Constant(10 * rng.random_range(2..=60)),
         1 => Delay::Uniform(0, 10 * rng.random_range(5..=100)),

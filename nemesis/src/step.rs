@@ -29,14 +29,14 @@ pub type Schedule = Vec<Step>;
 impl Step {
     /// The latest time at which it begins, in milliseconds, in a main phase that ends at `end_ms`.
     #[doc(hidden)]
-    pub fn begins_by_ms(&self, end_ms: u64) -> u64 {
-        if self.mid_sync { self.at_ms.midpoint(self.ends_within_ms(end_ms)) } else { self.at_ms }
+    pub fn latest_start_ms(&self, end_ms: u64) -> u64 {
+        if self.mid_sync { self.at_ms.midpoint(self.clamped_end_ms(end_ms)) } else { self.at_ms }
     }
 
     /// The same step, with the time at which it began in a run.
     #[must_use]
     #[doc(hidden)]
-    pub fn begun(&self, at_ms: u64) -> Step {
+    pub fn started_at(&self, at_ms: u64) -> Step {
         Step { at_ms, lasts_ms: self.ends_ms().saturating_sub(at_ms), mid_sync: false, ..self.clone() }
     }
 
@@ -49,21 +49,24 @@ impl Step {
     /// length, or again and again for a fault that comes and goes or is drawn anew.
     #[doc(hidden)]
     pub fn pulses(&self, end_ms: u64) -> Vec<(u64, u64)> {
-        let until_ms = self.ends_within_ms(end_ms);
-        let Some((there_ms, every_ms)) = self.fault.rhythm_ms() else { return vec![(self.at_ms, until_ms)] };
-        let every = usize::try_from(every_ms).unwrap_or(usize::MAX);
-        (self.at_ms..until_ms).step_by(every).map(|from| (from, (from + there_ms).min(until_ms))).collect()
+        let until_ms = self.clamped_end_ms(end_ms);
+        let Some((active_ms, period_ms)) = self.fault.duty_cycle_ms() else { return vec![(self.at_ms, until_ms)] };
+        let period = usize::try_from(period_ms).unwrap_or(usize::MAX);
+        (self.at_ms..until_ms)
+            .step_by(period)
+            .map(|start_ms| (start_ms, (start_ms + active_ms).min(until_ms)))
+            .collect()
     }
 
     /// How many pulses those are.
     #[doc(hidden)]
     pub fn pulse_count(&self, end_ms: u64) -> u64 {
-        let lasts_ms = self.ends_within_ms(end_ms) - self.at_ms;
-        self.fault.rhythm_ms().map_or(1, |(_, every_ms)| lasts_ms.div_ceil(every_ms))
+        let lasts_ms = self.clamped_end_ms(end_ms) - self.at_ms;
+        self.fault.duty_cycle_ms().map_or(1, |(_, period_ms)| lasts_ms.div_ceil(period_ms))
     }
 
     /// When it is healed in a main phase that ends at `end_ms`: it is there for a moment at least.
-    fn ends_within_ms(&self, end_ms: u64) -> u64 {
+    fn clamped_end_ms(&self, end_ms: u64) -> u64 {
         self.ends_ms().min(end_ms).max(self.at_ms.saturating_add(1))
     }
 }

@@ -10,6 +10,8 @@ use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
 use serde::{Deserialize, Serialize};
 
+#[doc(hidden)]
+pub use crate::compat::in_swarm::*;
 use crate::{Nemesis, Schedule};
 
 /// The name on the command line. What it draws depends on the system, so that it has no schedule of its own.
@@ -37,51 +39,53 @@ pub struct Member {
 
 impl Member {
     /// About how many seconds there are from one of its faults to the next: 3 that it lasts, and 2.5 usual healthy ones.
-    pub fn every_s(&self) -> u32 {
+    pub fn mean_interval_secs(&self) -> u32 {
         3 + 25 * self.calm_permille / 10_000
     }
 }
 
-/// Draws which of the `allowed` families are on, and for each a nemesis of `all` that draws no fault of a family that is off.
-pub fn draw(rng: &mut ChaCha8Rng, allowed: &BTreeSet<&str>, all: &[&Nemesis]) -> Vec<Member> {
-    let on = families(rng, allowed);
+/// Draws which of the `allowed` families are on, and for each a nemesis of `nemeses` that draws no fault of a family
+/// that is off.
+pub fn generate_mix(rng: &mut ChaCha8Rng, allowed: &BTreeSet<&str>, nemeses: &[&Nemesis]) -> Vec<Member> {
+    let enabled = choose_families(rng, allowed);
     let mut members = Vec::new();
-    for family in &on {
-        let of_it: Vec<&Nemesis> = all
+    for family in &enabled {
+        let candidates: Vec<&Nemesis> = nemeses
             .iter()
             .copied()
             .filter(|nemesis| nemesis.families.first() == Some(family))
-            .filter(|nemesis| nemesis.families.iter().all(|family| on.contains(family)))
+            .filter(|nemesis| nemesis.families.iter().all(|family| enabled.contains(family)))
             .collect();
         let calm_permille = rng.random_range(CALM_PERMILLE);
-        members.extend(of_it.choose(rng).map(|nemesis| Member { nemesis: nemesis.name.to_owned(), calm_permille }));
+        members
+            .extend(candidates.choose(rng).map(|nemesis| Member { nemesis: nemesis.name.to_owned(), calm_permille }));
     }
     members
 }
 
 /// The fewest families of which a mix is of few or of most.
-const MANY: usize = 5;
+const BIMODAL_THRESHOLD: usize = 5;
 
 /// The most families of a mix of few.
-const FEW: usize = 3;
+const MAX_SMALL_MIX: usize = 3;
 
 /// Each family is on in about half of the seeds. Of many families that would nearly always be half of them at once, under which
 /// a system does little else than to start again: so a mix is of few, or else of most.
-fn families<'f>(rng: &mut ChaCha8Rng, allowed: &BTreeSet<&'f str>) -> BTreeSet<&'f str> {
-    let all: Vec<&str> = allowed.iter().copied().collect();
-    if all.len() <= 1 {
-        return all.into_iter().collect();
+fn choose_families<'f>(rng: &mut ChaCha8Rng, allowed: &BTreeSet<&'f str>) -> BTreeSet<&'f str> {
+    let candidates: Vec<&str> = allowed.iter().copied().collect();
+    if candidates.len() <= 1 {
+        return candidates.into_iter().collect();
     }
-    if all.len() < MANY {
-        return all.into_iter().filter(|_| rng.random()).collect();
+    if candidates.len() < BIMODAL_THRESHOLD {
+        return candidates.into_iter().filter(|_| rng.random()).collect();
     }
     if rng.random() {
-        let count = rng.random_range(1..=FEW);
-        return all.choose_multiple(rng, count).copied().collect();
+        let count = rng.random_range(1..=MAX_SMALL_MIX);
+        return candidates.choose_multiple(rng, count).copied().collect();
     }
     // With the mixes of few, 2 of all on average, each is on in 45 of 100 seeds.
-    let percent = 90 - 200 / u32::try_from(all.len()).unwrap_or(u32::MAX);
-    all.into_iter().filter(|_| rng.random_ratio(percent, 100)).collect()
+    let percent = 90 - 200 / u32::try_from(candidates.len()).unwrap_or(u32::MAX);
+    candidates.into_iter().filter(|_| rng.random_ratio(percent, 100)).collect()
 }
 
 #[cfg(test)]
@@ -89,40 +93,44 @@ mod tests {
     use std::collections::BTreeMap;
 
     use super::*;
-    use crate::tests::{ALL, rng};
+    use crate::tests::{ALL_NEMESES, rng};
 
     #[test]
-    fn each_family_is_absent_in_about_half_of_the_seeds_and_no_other_is_ever_there() {
-        let few: BTreeSet<&str> = ["partition", "crash", "pause", "skew", "loss"].into();
+    fn each_allowed_family_appears_in_about_half_of_the_seeds() {
+        let small_set: BTreeSet<&str> = ["partition", "crash", "pause", "skew", "loss"].into();
         // A family of which no nemesis is without faults of another one is there less often.
-        let every: BTreeSet<&str> =
-            ALL.iter().filter(|nemesis| nemesis.families.len() == 1).map(|nemesis| nemesis.families[0]).collect();
-        assert!(every.len() > 12);
-        for allowed in [few, every] {
-            are_about_half(&allowed);
+        let full_set: BTreeSet<&str> = ALL_NEMESES
+            .iter()
+            .filter(|nemesis| nemesis.families.len() == 1)
+            .map(|nemesis| nemesis.families[0])
+            .collect();
+        assert!(full_set.len() > 12);
+        for allowed in [small_set, full_set] {
+            assert_each_family_in_about_half(&allowed);
         }
     }
 
     #[test]
     fn the_only_family_is_never_absent() {
-        let halves = |seed| draw(&mut rng(seed), &["partition"].into(), &[&crate::partition::HALVES]);
+        let halves = |seed| generate_mix(&mut rng(seed), &["partition"].into(), &[&crate::partition::HALVES]);
         assert!((0..20).all(|seed| halves(seed).len() == 1));
     }
 
-    fn are_about_half(allowed: &BTreeSet<&str>) {
-        let family =
-            |name: &str| ALL.iter().find(|nemesis| nemesis.name == name).expect("the family was selected").families;
-        let mut present: BTreeMap<&str, usize> = BTreeMap::new();
+    fn assert_each_family_in_about_half(allowed: &BTreeSet<&str>) {
+        let family = |name: &str| {
+            ALL_NEMESES.iter().find(|nemesis| nemesis.name == name).expect("the family was selected").families
+        };
+        let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
         for seed in 0..1000 {
-            let members = draw(&mut rng(seed), allowed, &ALL.iter().collect::<Vec<_>>());
+            let members = generate_mix(&mut rng(seed), allowed, &ALL_NEMESES.iter().collect::<Vec<_>>());
             let families: BTreeSet<&str> = members.iter().flat_map(|member| family(&member.nemesis)).copied().collect();
             assert!(families.is_subset(allowed), "{families:?}");
             for family in families {
-                *present.entry(family).or_default() += 1;
+                *counts.entry(family).or_default() += 1;
             }
         }
         for family in allowed {
-            assert!((400..=600).contains(&present[family]), "{family} appears in {} of 1000 mixes", present[family]);
+            assert!((400..=600).contains(&counts[family]), "{family} appears in {} of 1000 mixes", counts[family]);
         }
     }
 }

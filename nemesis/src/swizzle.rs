@@ -4,9 +4,9 @@
 use rand::Rng;
 use rand::seq::SliceRandom;
 
-use crate::episodes::{Episode, episodes, numbered};
-use crate::partition::kind;
-use crate::target::some;
+use crate::episodes::{Episode, generate_episodes, into_schedule};
+use crate::partition::random_cut_kind;
+use crate::target::sample_hosts;
 use crate::{Fault, Nemesis, Target};
 
 /// Nodes are cut off one by one, and come back in another order.
@@ -16,20 +16,20 @@ pub const SWIZZLE: Nemesis = Nemesis {
     families: &["partition"],
     schedule: |rng, cluster, phase| {
         let mut faults = Vec::new();
-        for Episode { at_ms, lasts_ms } in episodes(rng, phase) {
+        for Episode { at_ms, lasts_ms } in generate_episodes(rng, phase) {
             let size = rng.random_range(1..=cluster.nodes.len());
-            let clogged = some(rng, &cluster.nodes, size);
-            let (kind, count) = (kind(rng), clogged.len() as u64);
-            let mut returns: Vec<u64> = (0..count).collect();
-            returns.shuffle(rng);
+            let clogged = sample_hosts(rng, &cluster.nodes, size);
+            let (kind, count) = (random_cut_kind(rng), clogged.len() as u64);
+            let mut reconnect_order: Vec<u64> = (0..count).collect();
+            reconnect_order.shuffle(rng);
             // The first half of the episode clogs, the second unclogs.
-            let apart_ms = lasts_ms / (2 * count);
-            for ((node, goes), returns) in clogged.into_iter().zip(0..).zip(returns) {
+            let interval_ms = lasts_ms / (2 * count);
+            for ((node, isolate_order), returns) in clogged.into_iter().zip(0..).zip(reconnect_order) {
                 let fault = Fault::Isolate { kind, hosts: vec![Target::Host(node)] };
-                let (from, to) = (goes * apart_ms, lasts_ms / 2 + returns * apart_ms);
-                faults.push((at_ms + from, (to - from).max(1), fault));
+                let (start_ms, end_ms) = (isolate_order * interval_ms, lasts_ms / 2 + returns * interval_ms);
+                faults.push((at_ms + start_ms, (end_ms - start_ms).max(1), fault));
             }
         }
-        numbered(faults)
+        into_schedule(faults)
     },
 };

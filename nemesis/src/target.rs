@@ -7,6 +7,8 @@ use rand_chacha::ChaCha8Rng;
 use serde::{Deserialize, Serialize};
 
 use crate::Cluster;
+#[doc(hidden)]
+pub use crate::compat::in_target::*;
 
 /// The word that stands for the leader wherever a host is named. No node can have this name.
 pub const LEADER: &str = "leader";
@@ -37,7 +39,7 @@ pub enum Target {
 
 impl Target {
     /// Whether it is an end of a message that is under way.
-    pub fn is_of_message(&self) -> bool {
+    pub fn is_message_endpoint(&self) -> bool {
         matches!(self, Target::Sender | Target::Receiver)
     }
 }
@@ -74,7 +76,7 @@ impl fmt::Display for Target {
 
 /// How many of which hosts a fault is drawn for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Spec {
+pub(crate) enum TargetSpec {
     /// One node.
     One,
     /// Less than half of the nodes, as many as that can be.
@@ -95,37 +97,39 @@ pub(crate) enum Spec {
     AllHosts,
 }
 
-impl Spec {
+impl TargetSpec {
     /// Draws the hosts, in the order of the cluster.
-    pub(crate) fn draw(self, rng: &mut ChaCha8Rng, cluster: &Cluster) -> Vec<Target> {
-        let nodes = cluster.nodes.len();
+    pub(crate) fn select(self, rng: &mut ChaCha8Rng, cluster: &Cluster) -> Vec<Target> {
+        let node_count = cluster.nodes.len();
         let hosts = match self {
-            Spec::Minority => some(rng, &cluster.nodes, (nodes.saturating_sub(1) / 2).max(1)),
-            Spec::MinorityThird => some(rng, &cluster.nodes, (nodes.saturating_sub(1) / 3).max(1)),
-            Spec::Majority => some(rng, &cluster.nodes, nodes / 2 + 1),
-            Spec::All => cluster.nodes.clone(),
-            Spec::Leader if cluster.leads => return vec![Target::Leader],
-            Spec::One | Spec::Leader => some(rng, &cluster.nodes, 1),
-            Spec::Redis => cluster.redis.clone().map_or_else(|| some(rng, &cluster.nodes, 1), |redis| vec![redis]),
-            Spec::AnyHost => some(rng, &cluster.hosts(), 1),
-            Spec::AllHosts => cluster.hosts(),
+            TargetSpec::Minority => sample_hosts(rng, &cluster.nodes, (node_count.saturating_sub(1) / 2).max(1)),
+            TargetSpec::MinorityThird => sample_hosts(rng, &cluster.nodes, (node_count.saturating_sub(1) / 3).max(1)),
+            TargetSpec::Majority => sample_hosts(rng, &cluster.nodes, node_count / 2 + 1),
+            TargetSpec::All => cluster.nodes.clone(),
+            TargetSpec::Leader if cluster.leads => return vec![Target::Leader],
+            TargetSpec::One | TargetSpec::Leader => sample_hosts(rng, &cluster.nodes, 1),
+            TargetSpec::Redis => {
+                cluster.redis.clone().map_or_else(|| sample_hosts(rng, &cluster.nodes, 1), |redis| vec![redis])
+            }
+            TargetSpec::AnyHost => sample_hosts(rng, &cluster.hosts(), 1),
+            TargetSpec::AllHosts => cluster.hosts(),
         };
         hosts.into_iter().map(Target::Host).collect()
     }
 
     /// Draws one of `specs`, then its hosts.
-    pub(crate) fn one_of(specs: &[Spec], rng: &mut ChaCha8Rng, cluster: &Cluster) -> Vec<Target> {
-        specs.choose(rng).expect("the list of targets is not empty").draw(rng, cluster)
+    pub(crate) fn select_from_any(specs: &[TargetSpec], rng: &mut ChaCha8Rng, cluster: &Cluster) -> Vec<Target> {
+        specs.choose(rng).expect("the list of targets is not empty").select(rng, cluster)
     }
 }
 
 /// A random `count` of `hosts`, in their order.
-pub fn some(rng: &mut ChaCha8Rng, hosts: &[String], count: usize) -> Vec<String> {
-    let mut places: Vec<usize> = (0..hosts.len()).collect();
-    places.shuffle(rng);
-    places.truncate(count);
-    places.sort_unstable();
-    places.into_iter().map(|at| hosts[at].clone()).collect()
+pub fn sample_hosts(rng: &mut ChaCha8Rng, hosts: &[String], count: usize) -> Vec<String> {
+    let mut indexes: Vec<usize> = (0..hosts.len()).collect();
+    indexes.shuffle(rng);
+    indexes.truncate(count);
+    indexes.sort_unstable();
+    indexes.into_iter().map(|index| hosts[index].clone()).collect()
 }
 
 #[cfg(test)]
@@ -134,32 +138,33 @@ mod tests {
     use crate::tests::{cluster, rng};
 
     #[test]
-    fn every_spec_draws_as_many_hosts_as_it_says() {
-        let count = |spec: Spec| spec.draw(&mut rng(1), &cluster(5)).len();
+    fn every_spec_selects_the_expected_number_of_hosts() {
+        let count = |spec: TargetSpec| spec.select(&mut rng(1), &cluster(5)).len();
         assert_eq!(
-            [Spec::One, Spec::Minority, Spec::MinorityThird, Spec::Majority, Spec::All].map(count),
+            [TargetSpec::One, TargetSpec::Minority, TargetSpec::MinorityThird, TargetSpec::Majority, TargetSpec::All]
+                .map(count),
             [1, 2, 1, 3, 5]
         );
-        assert_eq!(count(Spec::AllHosts), 6, "five nodes and Redis");
-        assert_eq!(Spec::Redis.draw(&mut rng(1), &cluster(3)), [Target::Host("redis".into())]);
-        assert_eq!(Spec::Leader.draw(&mut rng(1), &cluster(3)), [Target::Leader]);
+        assert_eq!(count(TargetSpec::AllHosts), 6, "five nodes and Redis");
+        assert_eq!(TargetSpec::Redis.select(&mut rng(1), &cluster(3)), [Target::Host("redis".into())]);
+        assert_eq!(TargetSpec::Leader.select(&mut rng(1), &cluster(3)), [Target::Leader]);
     }
 
     #[test]
-    fn where_there_is_no_leader_or_no_redis_a_node_is_hit_in_its_place() {
+    fn falls_back_to_a_random_node_without_a_leader_or_redis() {
         let cluster = Cluster { redis: None, leads: false, ..cluster(3) };
-        for spec in [Spec::Leader, Spec::Redis] {
-            let mut hit: Vec<Target> = (0..50).flat_map(|seed| spec.draw(&mut rng(seed), &cluster)).collect();
-            hit.sort();
-            hit.dedup();
-            assert_eq!(hit, ["n1", "n2", "n3"].map(|node| Target::Host(node.into())), "{spec:?}");
+        for spec in [TargetSpec::Leader, TargetSpec::Redis] {
+            let mut targets: Vec<Target> = (0..50).flat_map(|seed| spec.select(&mut rng(seed), &cluster)).collect();
+            targets.sort();
+            targets.dedup();
+            assert_eq!(targets, ["n1", "n2", "n3"].map(|node| Target::Host(node.into())), "{spec:?}");
         }
     }
 
     #[test]
-    fn the_leader_is_named_by_a_word_in_data() {
-        let named = Target::Host("n1".into());
-        let targets = vec![Target::Leader, Target::NextLeader, Target::Sender, Target::Receiver, named];
+    fn targets_serialize_as_plain_strings() {
+        let host = Target::Host("n1".into());
+        let targets = vec![Target::Leader, Target::NextLeader, Target::Sender, Target::Receiver, host];
         let json = serde_json::to_string(&targets).expect("names serialize to JSON");
         assert_eq!(json, r#"["leader","next-leader","sender","receiver","n1"]"#);
         assert_eq!(serde_json::from_str::<Vec<Target>>(&json).expect("the history was just written"), targets);

@@ -20,7 +20,7 @@ pub(crate) fn cluster(nodes: usize) -> Cluster {
     Cluster { nodes: (1..=nodes).map(|n| format!("n{n}")).collect(), redis: Some("redis".into()), leads: true }
 }
 
-pub(crate) const ALL: &[Nemesis] = &[
+pub(crate) const ALL_NEMESES: &[Nemesis] = &[
     crate::partition::PARTITION,
     crate::partition::HALVES,
     crate::partition::ISOLATE_ONE,
@@ -57,8 +57,8 @@ pub(crate) const ALL: &[Nemesis] = &[
 ];
 
 #[test]
-fn every_nemesis_draws_sound_faults_of_its_families_that_end_in_time_for_any_cluster() {
-    for nemesis in ALL {
+fn every_nemesis_generates_valid_faults_for_any_cluster() {
+    for nemesis in ALL_NEMESES {
         for nodes in [1, 2, 3, 5, 7] {
             for redis in [None, Some("redis".to_owned())] {
                 let cluster = Cluster { leads: redis.is_none(), redis, ..cluster(nodes) };
@@ -66,7 +66,7 @@ fn every_nemesis_draws_sound_faults_of_its_families_that_end_in_time_for_any_clu
                 let steps: Vec<_> = schedules.flatten().collect();
                 assert!(!steps.is_empty(), "{} generates no faults", nemesis.name);
                 for step in steps {
-                    assert_eq!(step.fault.flaw(&cluster), None, "{}: {}", nemesis.name, step.fault);
+                    assert_eq!(step.fault.validation_error(&cluster), None, "{}: {}", nemesis.name, step.fault);
                     assert!(nemesis.families.contains(&step.fault.family()), "{}: {}", nemesis.name, step.fault);
                     assert!(step.ends_ms() <= 30_000, "{}", nemesis.name);
                 }
@@ -76,8 +76,8 @@ fn every_nemesis_draws_sound_faults_of_its_families_that_end_in_time_for_any_clu
 }
 
 #[test]
-fn every_fault_is_plain_data_and_comes_back_the_same() {
-    for nemesis in ALL {
+fn every_step_round_trips_through_json() {
+    for nemesis in ALL_NEMESES {
         for step in (nemesis.schedule)(&mut rng(1), &cluster(5), seconds(30)) {
             let json = serde_json::to_string(&step).expect("a step serializes to JSON");
             assert_eq!(

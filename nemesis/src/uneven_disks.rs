@@ -10,7 +10,9 @@ use std::ops::RangeInclusive;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
-use crate::target::some;
+#[doc(hidden)]
+pub use crate::compat::in_uneven_disks::*;
+use crate::target::sample_hosts;
 use crate::{Cluster, Nemesis, Schedule};
 
 /// The name on the command line. It breaks nothing, but says what the machines are like, so that it has no schedule. Who can't
@@ -33,13 +35,13 @@ pub const BUSY_DISKS: Nemesis = Nemesis {
 /// Draws how long a sync takes on the hosts whose disks are slower than usual, in milliseconds, as `disks` is one of these two: on
 /// the least majority of the nodes, and never longer than peers wait for one another. All wait for Redis' disk, which is only a little
 /// slower: long enough for a reader to be told of a write that is not yet durable.
-pub fn draw(rng: &mut ChaCha8Rng, cluster: &Cluster, disks: &Nemesis) -> BTreeMap<String, u64> {
+pub fn generate_sync_times(rng: &mut ChaCha8Rng, cluster: &Cluster, disks: &Nemesis) -> BTreeMap<String, u64> {
     let tens_ms = if disks.name == BUSY_DISKS.name { BUSY_TENS_MS } else { 5..=20 };
-    let slow = some(rng, &cluster.nodes, cluster.nodes.len() / 2 + 1);
-    let mut syncs_ms: BTreeMap<String, u64> =
-        slow.into_iter().map(|node| (node, 10 * rng.random_range(tens_ms.clone()))).collect();
-    syncs_ms.extend(cluster.redis.iter().map(|redis| (redis.clone(), 10 * rng.random_range(BUSY_TENS_MS))));
-    syncs_ms
+    let slow_nodes = sample_hosts(rng, &cluster.nodes, cluster.nodes.len() / 2 + 1);
+    let mut sync_times_ms: BTreeMap<String, u64> =
+        slow_nodes.into_iter().map(|node| (node, 10 * rng.random_range(tens_ms.clone()))).collect();
+    sync_times_ms.extend(cluster.redis.iter().map(|redis| (redis.clone(), 10 * rng.random_range(BUSY_TENS_MS))));
+    sync_times_ms
 }
 
 /// How many times ten milliseconds a sync takes that is a little slower.
@@ -47,18 +49,18 @@ const BUSY_TENS_MS: RangeInclusive<u64> = 3..=6;
 
 #[cfg(test)]
 mod tests {
-    use super::{BUSY_DISKS, UNEVEN_DISKS, draw};
+    use super::{BUSY_DISKS, UNEVEN_DISKS, generate_sync_times};
     use crate::tests::{cluster, rng};
 
     #[test]
-    fn no_majority_is_without_a_slow_disk() {
-        for (nodes, slow) in [(1, 1), (3, 2), (4, 3), (5, 3)] {
+    fn every_majority_includes_a_slow_disk() {
+        for (nodes, slow_count) in [(1, 1), (3, 2), (4, 3), (5, 3)] {
             for (disks, range_ms) in [(UNEVEN_DISKS, 50..=200), (BUSY_DISKS, 30..=60)] {
-                let mut drawn = draw(&mut rng(1), &cluster(nodes), &disks);
-                let redis_ms = drawn.remove("redis").expect("Redis writes, too");
+                let mut sync_times_ms = generate_sync_times(&mut rng(1), &cluster(nodes), &disks);
+                let redis_ms = sync_times_ms.remove("redis").expect("Redis writes, too");
                 assert!((30..=60).contains(&redis_ms), "{redis_ms} ms");
-                assert_eq!(drawn.len(), slow, "{drawn:?}");
-                assert!(drawn.values().all(|ms| range_ms.contains(ms)), "{drawn:?}");
+                assert_eq!(sync_times_ms.len(), slow_count, "{sync_times_ms:?}");
+                assert!(sync_times_ms.values().all(|ms| range_ms.contains(ms)), "{sync_times_ms:?}");
             }
         }
     }

@@ -56,7 +56,7 @@ pub const SYSTEMS: &[System] = &[
 ];
 
 /// More systems with a rule left out: bugs that netsplit must find. Their right twins are above.
-pub const WEAKENED: &[System] = &[
+pub const BUGGY_VARIANTS: &[System] = &[
     shortener::redis::weakened::REDIS_RESEND,
     shortener::redis::weakened::REDIS_CAS_RACE,
     shortener::redis::weakened::REDIS_TORN_MULTI,
@@ -91,15 +91,15 @@ pub const WEAKENED: &[System] = &[
 ];
 
 /// Systems for the tests of netsplit itself, which no list shows.
-const PLANTED: &[System] = &[
+const TEST_SYSTEMS: &[System] = &[
     crate::planted::REAL_CLOCK,
     crate::planted::NO_RECOVERY,
     crate::planted::PANICS,
     crate::planted::HANGS,
     crate::planted::ABORTS,
-    crate::planted::HOGS,
+    crate::planted::EXHAUSTS_MEMORY,
 ];
 
 inventory::submit! {
-    Catalog { systems: SYSTEMS, weakened: WEAKENED, unlisted: PLANTED, bugs: crate::system::bugs::BUGS }
+    Catalog { systems: SYSTEMS, buggy_variants: BUGGY_VARIANTS, unlisted: TEST_SYSTEMS, bugs: crate::system::bugs::BUGS }
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use md5::{Digest, Md5};
 
 /// How many points each node has.
-const POINTS: usize = 512;
+const POINTS_PER_NODE: usize = 512;
 
 /// A ring of nodes.
 #[derive(Clone, Debug)]
@@ -16,10 +16,10 @@ pub struct Ring {
 
 impl Ring {
     /// The ring of these nodes: node's point `i` is the hash of its name followed by `i`.
-    pub fn of(nodes: &[Arc<str>]) -> Ring {
+    pub fn new(nodes: &[Arc<str>]) -> Ring {
         let mut points: Vec<(u64, Arc<str>)> = nodes
             .iter()
-            .flat_map(|node| (0..POINTS).map(move |i| (hash(&format!("{node}{i}")), node.clone())))
+            .flat_map(|node| (0..POINTS_PER_NODE).map(move |i| (hash(&format!("{node}{i}")), node.clone())))
             .collect();
         points.sort();
         Ring { points }
@@ -28,15 +28,15 @@ impl Ring {
     /// The node whose point is the first one strictly greater than the key's hash, around the ring.
     pub fn owner(&self, key: &str) -> &Arc<str> {
         let hash = hash(key);
-        let at = self.points.partition_point(|(point, _)| *point <= hash);
-        &self.points[at % self.points.len()].1
+        let index = self.points.partition_point(|(point, _)| *point <= hash);
+        &self.points[index % self.points.len()].1
     }
 
-    /// The node that owns the key once `gone` has left the ring; `None` if nobody else is on it.
-    pub fn next_owner(&self, key: &str, gone: &str) -> Option<&Arc<str>> {
+    /// The node that owns the key once `removed_node` has left the ring; `None` if nobody else is on it.
+    pub fn next_owner(&self, key: &str, removed_node: &str) -> Option<&Arc<str>> {
         let hash = hash(key);
         let (before, after) = self.points.split_at(self.points.partition_point(|(point, _)| *point <= hash));
-        after.iter().chain(before).map(|(_, node)| node).find(|node| ***node != *gone)
+        after.iter().chain(before).map(|(_, node)| node).find(|node| ***node != *removed_node)
     }
 }
 
@@ -52,48 +52,48 @@ mod tests {
 
     use super::{Ring, hash};
 
-    fn published() -> (Vec<Arc<str>>, Ring) {
+    fn reference_ring() -> (Vec<Arc<str>>, Ring) {
         let nodes: Vec<Arc<str>> = (1..=3).map(|n| format!("shortener{n}@127.0.0.1").into()).collect();
-        let ring = Ring::of(&nodes);
+        let ring = Ring::new(&nodes);
         (nodes, ring)
     }
 
     #[test]
-    fn hashes_and_owners_are_the_published_ones() {
+    fn hashes_and_owners_match_the_published_values() {
         assert_eq!(hash("a"), 7_000_413_967_451_013_937);
-        let (nodes, ring) = published();
+        let (nodes, ring) = reference_ring();
         for (key, owner) in [("a", 3), ("b", 1), ("c", 2), ("d", 3), ("e", 2), ("f", 1)] {
             assert_eq!(*ring.owner(key), nodes[owner - 1], "{key}");
         }
     }
 
     #[test]
-    fn keys_are_spread_as_published() {
-        let (nodes, ring) = published();
-        let mut keys = [0; 3];
+    fn key_distribution_matches_the_published_counts() {
+        let (nodes, ring) = reference_ring();
+        let mut key_counts = [0; 3];
         for key in 0..100_000 {
             let owner = ring.owner(&key.to_string());
-            keys[nodes.iter().position(|node| node == owner).unwrap()] += 1;
+            key_counts[nodes.iter().position(|node| node == owner).unwrap()] += 1;
         }
-        assert_eq!(keys, [31_485, 33_650, 34_865]);
+        assert_eq!(key_counts, [31_485, 33_650, 34_865]);
     }
 
     #[test]
-    fn a_node_that_leaves_moves_only_its_own_keys() {
-        let (nodes, ring) = published();
-        let rest = Ring::of(&nodes[..2]);
+    fn removing_a_node_moves_only_its_keys() {
+        let (nodes, ring) = reference_ring();
+        let smaller_ring = Ring::new(&nodes[..2]);
         for key in (0..1000).map(|key| key.to_string()).filter(|key| *ring.owner(key) != nodes[2]) {
-            assert_eq!(ring.owner(&key), rest.owner(&key));
+            assert_eq!(ring.owner(&key), smaller_ring.owner(&key));
         }
     }
 
     #[test]
-    fn the_next_owner_is_known_before_a_node_leaves() {
-        let (nodes, ring) = published();
-        let rest = Ring::of(&nodes[..2]);
+    fn next_owner_predicts_the_owner_after_removal() {
+        let (nodes, ring) = reference_ring();
+        let smaller_ring = Ring::new(&nodes[..2]);
         for key in (0..1000).map(|key| key.to_string()) {
-            assert_eq!(ring.next_owner(&key, &nodes[2]), Some(rest.owner(&key)));
+            assert_eq!(ring.next_owner(&key, &nodes[2]), Some(smaller_ring.owner(&key)));
         }
-        assert_eq!(Ring::of(&nodes[..1]).next_owner("a", &nodes[0]), None);
+        assert_eq!(Ring::new(&nodes[..1]).next_owner("a", &nodes[0]), None);
     }
 }

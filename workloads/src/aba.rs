@@ -8,7 +8,7 @@ use netsplit_runtime::system::Offer;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
-use crate::op::{Rotation, deal, reads_of_all};
+use crate::op::{KeyRotation, generate_scripts, read_all_keys};
 use crate::register::invoke;
 use crate::{Op, Script, Shape, Workload, over_http};
 
@@ -19,30 +19,30 @@ pub const ABA: Workload = Workload {
     needs: &[Offer::Links, Offer::Retarget, Offer::Claim, Offer::CompareAndSet, Offer::Delete],
     generate,
     setup: |_| Vec::new(),
-    finale: reads_of_all,
+    finale: read_all_keys,
     client: |net, deadline| over_http(net, deadline, invoke),
-    checkers: |promise| promise.of_registers(models::register::cas_register()),
+    checkers: |promise| promise.register_checkers(models::register::cas_register()),
     pure: |op| op.f == "read",
 };
 
 /// Aliases get few operations each: where values repeat, a long history of one takes long to check.
-const ALIASES: Rotation = Rotation { in_use: 2, operations: 20 };
+const ALIASES: KeyRotation = KeyRotation { active_keys: 2, ops_per_key: 20 };
 
 /// At most this many urls take turns as the target of an alias.
-const URLS: usize = 3;
+const URLS_PER_ALIAS: usize = 3;
 
 fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
-    let mut dealt = 0;
-    deal(rng, shape, |rng| {
-        let alias = format!("a{}", ALIASES.next(rng, dealt));
-        dealt += 1;
-        let url = |number: usize| format!("https://example.com/{alias}/{}", number % URLS);
-        let one = rng.random_range(0..URLS);
+    let mut op_count = 0;
+    generate_scripts(rng, shape, |rng| {
+        let alias = format!("a{}", ALIASES.next_key(rng, op_count));
+        op_count += 1;
+        let url = |number: usize| format!("https://example.com/{alias}/{}", number % URLS_PER_ALIAS);
+        let url_index = rng.random_range(0..URLS_PER_ALIAS);
         match rng.random_range(0..100) {
             0..30 => Op::on(&alias, "read", &[]),
-            30..50 => Op::on(&alias, "claim", &[&url(one)]),
-            50..60 => Op::on(&alias, "write", &[&url(one)]),
-            60..80 => Op::on(&alias, "cas", &[&url(one), &url(one + 1)]),
+            30..50 => Op::on(&alias, "claim", &[&url(url_index)]),
+            50..60 => Op::on(&alias, "write", &[&url(url_index)]),
+            60..80 => Op::on(&alias, "cas", &[&url(url_index), &url(url_index + 1)]),
             _ => Op::on(&alias, "delete", &[]),
         }
     })

@@ -16,8 +16,10 @@ use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 use serde_json::Value as Json;
 
-use crate::load::Keys;
-use crate::op::deal;
+#[doc(hidden)]
+pub use crate::compat::in_append::*;
+use crate::load::KeyDistribution;
+use crate::op::generate_scripts;
 use crate::transaction::{self, TXN, step};
 use crate::{Invocation, Op, Script, Shape, Workload, over_http};
 
@@ -26,12 +28,14 @@ pub const APPEND: Workload = Workload {
     name: "append",
     about: "run transactions that append to and read several lists; checks for Adya's isolation anomalies",
     needs: &[Offer::Transactions],
-    generate: |rng, shape| on(rng, shape, USUAL),
+    generate: |rng, shape| generate_with_keys(rng, shape, DEFAULT_KEYS),
     setup: |_| Vec::new(),
     finale,
     client: |net, deadline| over_http(net, deadline, invoke),
-    checkers: |promise| -> Vec<Box<dyn Checker>> { vec![Box::new(ListAppend { expected: promise.of_transactions() })] },
-    pure: is_read,
+    checkers: |promise| -> Vec<Box<dyn Checker>> {
+        vec![Box::new(ListAppend { expected: promise.transaction_model() })]
+    },
+    pure: is_read_only,
 };
 
 /// The same, with more reads, of lists that nobody appends to any more. A node that missed an append for ever, because it took
@@ -39,41 +43,43 @@ pub const APPEND: Workload = Workload {
 pub const REVISIT: Workload = Workload {
     name: "revisit",
     about: "like `append`, but also reread lists long after their last append; checks that no element disappears",
-    generate: |rng, shape| transactions(rng, shape, USUAL, earlier),
+    generate: |rng, shape| generate_transactions(rng, shape, DEFAULT_KEYS, pick_retired_list),
     ..APPEND
 };
 
-const USUAL: Keys = Keys::OF_TRANSACTIONS;
+const DEFAULT_KEYS: KeyDistribution = KeyDistribution::DEFAULT_FOR_TRANSACTIONS;
 
 /// Its transactions on these lists.
-pub fn on(rng: &mut ChaCha8Rng, shape: &Shape, lists: Keys) -> Vec<Script> {
-    transactions(rng, shape, lists, |_, _| None)
+pub fn generate_with_keys(rng: &mut ChaCha8Rng, shape: &Shape, lists: KeyDistribution) -> Vec<Script> {
+    generate_transactions(rng, shape, lists, |_, _| None)
 }
 
 /// Half of the time one of the lists that are not in use any more, if there are any.
-fn earlier(rng: &mut ChaCha8Rng, retired: usize) -> Option<usize> {
+fn pick_retired_list(rng: &mut ChaCha8Rng, retired: usize) -> Option<usize> {
     (retired > 0 && rng.random()).then(|| rng.random_range(0..retired))
 }
 
-/// Transactions on the lists of one round after the other; `again` may say another list for a read, of so many earlier ones.
-fn transactions(
+/// Transactions on the lists of one round after the other; `redirect_read` may say another list for a read, of so many
+/// earlier ones.
+fn generate_transactions(
     rng: &mut ChaCha8Rng,
     shape: &Shape,
-    lists: Keys,
-    again: fn(&mut ChaCha8Rng, usize) -> Option<usize>,
+    lists: KeyDistribution,
+    redirect_read: fn(&mut ChaCha8Rng, usize) -> Option<usize>,
 ) -> Vec<Script> {
-    let (mut dealt, mut appended) = (0, 0);
-    deal(rng, shape, |rng| {
-        let before = dealt;
-        dealt += 1;
+    let (mut op_count, mut last_value) = (0, 0);
+    generate_scripts(rng, shape, |rng| {
+        let op_index = op_count;
+        op_count += 1;
         let args = (0..rng.random_range(1..=lists.steps)).map(|_| {
-            let list = format!("h{}", lists.next(rng, before));
+            let list = format!("h{}", lists.next_key(rng, op_index));
             if rng.random() {
-                let list = again(rng, lists.retired(before)).map_or(list, |number| format!("h{number}"));
+                let list =
+                    redirect_read(rng, lists.retired_key_count(op_index)).map_or(list, |number| format!("h{number}"));
                 return step("r", &list, Json::Null);
             }
-            appended += 1;
-            step("append", &list, appended)
+            last_value += 1;
+            step("append", &list, last_value)
         });
         Op::new(TXN, args)
     })
@@ -86,18 +92,20 @@ fn finale(scripts: &[Script]) -> Vec<Op> {
     lists.sort_unstable();
     lists.dedup();
     let read = |lists: &[&str]| Op::new(TXN, lists.iter().map(|list| step("r", list, Json::Null)));
-    lists.chunks(USUAL.in_use).map(read).collect()
+    lists.chunks(DEFAULT_KEYS.in_use).map(read).collect()
 }
 
 /// Whether a transaction only reads.
-fn is_read(op: &Op) -> bool {
+fn is_read_only(op: &Op) -> bool {
     op.args.iter().all(|step| step[0] == "r")
 }
 
 fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
     async move {
         match op.f.as_str() {
-            TXN => transaction::answer(&LinkClient::new(client).transact(node, transaction::body(&op.args)).await?),
+            TXN => transaction::parse_response(
+                &LinkClient::new(client).transact(node, transaction::request_body(&op.args)).await?,
+            ),
             other => Err(CallError::NotSent(format!("no operation `{other}` in this workload"))),
         }
     }
@@ -114,26 +122,26 @@ mod tests {
     use super::*;
 
     /// For each list the place of its last append and of its last read, among all transactions in the order of their times.
-    fn last(workload: &Workload) -> BTreeMap<String, (usize, usize)> {
+    fn last_accesses(workload: &Workload) -> BTreeMap<String, (usize, usize)> {
         let shape = Shape { nodes: vec!["n1".to_owned()], clients: 1, length: Duration::from_secs(10), rate: 80 };
         let scripts = (workload.generate)(&mut ChaCha8Rng::seed_from_u64(1), &shape);
-        let mut last: BTreeMap<String, (usize, usize)> = BTreeMap::new();
-        for (at, planned) in scripts[0].iter().enumerate() {
+        let mut accesses: BTreeMap<String, (usize, usize)> = BTreeMap::new();
+        for (index, planned) in scripts[0].iter().enumerate() {
             for step in &planned.op.args {
-                let (append, read) = last.entry(step[1].to_string()).or_default();
-                *(if step[0] == "r" { read } else { append }) = at;
+                let (append, read) = accesses.entry(step[1].to_string()).or_default();
+                *(if step[0] == "r" { read } else { append }) = index;
             }
         }
-        last
+        accesses
     }
 
     #[test]
-    fn what_is_revisited_is_read_long_after_its_last_append() {
-        let late = |workload: &Workload| {
-            let last = last(workload);
-            last.values().filter(|(append, read)| *read > append + 2 * USUAL.lifetime).count()
+    fn revisit_reads_lists_long_after_their_last_append() {
+        let count_late_reads = |workload: &Workload| {
+            let accesses = last_accesses(workload);
+            accesses.values().filter(|(append, read)| *read > append + 2 * DEFAULT_KEYS.lifetime).count()
         };
-        assert_eq!(late(&APPEND), 0);
-        assert!(late(&REVISIT) > 20, "{} of 50 lists", late(&REVISIT));
+        assert_eq!(count_late_reads(&APPEND), 0);
+        assert!(count_late_reads(&REVISIT) > 20, "{} of 50 lists", count_late_reads(&REVISIT));
     }
 }

@@ -12,7 +12,7 @@ use futures::future::try_join_all;
 use netsplit_checker::Value;
 use netsplit_checker::auction::Auction;
 use netsplit_runtime::clients::shortener::LinkClient;
-use netsplit_runtime::clients::shortener::{Answer, code};
+use netsplit_runtime::clients::shortener::{WriteResult, code};
 use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::net::http::Client;
 use netsplit_runtime::system::{Level, Offer};
@@ -20,7 +20,7 @@ use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 use serde_json::Value as Json;
 
-use crate::op::deal;
+use crate::op::generate_scripts;
 use crate::{Invocation, Op, Planned, Script, Shape, Workload, over_http};
 
 /// The workload.
@@ -45,25 +45,25 @@ const BIDS_PER_ITEM: usize = 12;
 const OPERATIONS_PER_ITEM: usize = BIDS_PER_ITEM + 6;
 
 fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
-    let mut dealt = 0;
+    let mut op_count = 0;
     let mut amounts: Vec<i64> = Vec::new();
-    deal(rng, shape, |rng| {
-        let item = format!("item{}", dealt / OPERATIONS_PER_ITEM);
-        let nth = dealt % OPERATIONS_PER_ITEM;
-        dealt += 1;
-        if nth == 0 {
+    generate_scripts(rng, shape, |rng| {
+        let item = format!("item{}", op_count / OPERATIONS_PER_ITEM);
+        let position = op_count % OPERATIONS_PER_ITEM;
+        op_count += 1;
+        if position == 0 {
             amounts.clear();
         }
-        if nth >= BIDS_PER_ITEM {
-            return on(&item, "announce", &amounts);
+        if position >= BIDS_PER_ITEM {
+            return item_op(&item, "announce", &amounts);
         }
         let highest = amounts.last().copied().unwrap_or_default();
         amounts.push(highest + rng.random_range(1..=10));
-        on(&item, "bid", &amounts[nth..])
+        item_op(&item, "bid", &amounts[position..])
     })
 }
 
-fn on(item: &str, f: &str, amounts: &[i64]) -> Op {
+fn item_op(item: &str, f: &str, amounts: &[i64]) -> Op {
     Op { key: Some(item.to_owned()), ..Op::new(f, amounts.iter().copied()) }
 }
 
@@ -74,52 +74,52 @@ fn finale(scripts: &[Script]) -> Vec<Op> {
         let bid = op.number(0).filter(|_| op.f == "bid");
         items.entry(op.key()).or_default().extend(bid);
     }
-    items.iter().map(|(item, bids)| on(item, "announce", bids)).collect()
+    items.iter().map(|(item, bids)| item_op(item, "announce", bids)).collect()
 }
 
-fn url(item: &str, amount: i64) -> String {
+fn bid_url(item: &str, amount: i64) -> String {
     format!("https://bids.example/{item}/{amount}")
 }
 
 /// The amount that a bid's url names.
-fn amount(url: &str) -> Value {
+fn parse_amount(url: &str) -> Value {
     let amount = url.rsplit_once('/').and_then(|(_, amount)| amount.parse().ok());
     amount.map_or_else(|| Value::from(url), Value::Int)
 }
 
 async fn bid(client: &mut Client, node: &Arc<str>, op: &Op) -> Result<Value, CallError> {
     let amount = op.number(0).ok_or_else(|| CallError::NotSent("a bid is a whole number".into()))?;
-    match LinkClient::new(client).create(node, &url(op.key(), amount)).await? {
-        Answer::Done => Ok(Value::Int(amount)),
+    match LinkClient::new(client).create(node, &bid_url(op.key(), amount)).await? {
+        WriteResult::Done => Ok(Value::Int(amount)),
         // Its code belongs to another url: this bid was not taken.
-        refused => Err(CallError::Refused(format!("{refused:?}"))),
+        response => Err(CallError::Refused(format!("{response:?}"))),
     }
 }
 
 /// The highest of the bids that are there, if any is.
-async fn highest(client: &Client, node: &Arc<str>, op: &Op) -> Result<Option<String>, CallError> {
+async fn highest_bid(client: &Client, node: &Arc<str>, op: &Op) -> Result<Option<String>, CallError> {
     let mut amounts: Vec<i64> = op.args.iter().filter_map(Json::as_i64).collect();
     amounts.sort_unstable();
-    let looks = amounts.iter().map(async |amount| {
-        let url = url(op.key(), *amount);
+    let lookups = amounts.iter().map(async |amount| {
+        let url = bid_url(op.key(), *amount);
         let mut client = client.fork();
-        let found = LinkClient::new(&mut client).follow(node, &code(&url)).await?;
-        Ok(found.filter(|found| *found == url))
+        let target = LinkClient::new(&mut client).follow(node, &code(&url)).await?;
+        Ok(target.filter(|target| *target == url))
     });
-    Ok(try_join_all(looks).await?.into_iter().flatten().next_back())
+    Ok(try_join_all(lookups).await?.into_iter().flatten().next_back())
 }
 
 async fn announce(client: &mut Client, node: &Arc<str>, op: &Op) -> Result<Value, CallError> {
     let alias = format!("sold-{}", op.key());
     // Until the claim is sent nothing has happened.
-    let unsold = |error: CallError| CallError::Refused(error.to_string());
-    if let Some(winner) = LinkClient::new(client).follow(node, &alias).await.map_err(unsold)? {
-        return Ok(amount(&winner));
+    let definite_failure = |error: CallError| CallError::Refused(error.to_string());
+    if let Some(winner) = LinkClient::new(client).follow(node, &alias).await.map_err(definite_failure)? {
+        return Ok(parse_amount(&winner));
     }
-    let Some(winner) = highest(client, node, op).await.map_err(unsold)? else { return Ok(Value::Nil) };
+    let Some(winner) = highest_bid(client, node, op).await.map_err(definite_failure)? else { return Ok(Value::Nil) };
     match LinkClient::new(client).claim(node, &alias, &winner).await? {
-        Answer::Done => Ok(amount(&winner)),
-        Answer::Refused(Some(other)) => Ok(amount(&other)),
+        WriteResult::Done => Ok(parse_amount(&winner)),
+        WriteResult::Refused(Some(existing_winner)) => Ok(parse_amount(&existing_winner)),
         unexpected => Err(CallError::Refused(format!("{unexpected:?}"))),
     }
 }

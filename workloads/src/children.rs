@@ -7,15 +7,15 @@ use futures::FutureExt;
 use netsplit_checker::objects::runs_once::RunsOnce;
 use netsplit_checker::set_full::SetFull;
 use netsplit_checker::{Checker, Value};
-use netsplit_runtime::clients::supervisor::{done, nodes, start, work};
+use netsplit_runtime::clients::supervisor::{completed_jobs, nodes, start, submit_job};
 use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::net::http::Client;
 use netsplit_runtime::system::{Level, Offer};
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
-use crate::op::{Rotation, deal, keys};
-use crate::ping::shown;
+use crate::op::{KeyRotation, generate_scripts, keys};
+use crate::ping::u64_to_value;
 use crate::{Invocation, Op, Script, Shape, Workload, over_http};
 
 /// The workload.
@@ -35,15 +35,15 @@ pub const CHILDREN: Workload = Workload {
 };
 
 /// Children have work for longer than most faults last, so that both sides of a cut give them some.
-const CHILDREN_AT_WORK: Rotation = Rotation { in_use: 4, operations: 150 };
+const CHILD_ROTATION: KeyRotation = KeyRotation { active_keys: 4, ops_per_key: 150 };
 
 fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
-    let mut dealt = 0;
-    deal(rng, shape, |rng| {
-        let child = format!("c{}", CHILDREN_AT_WORK.next(rng, dealt));
-        dealt += 1;
+    let mut op_count = 0;
+    generate_scripts(rng, shape, |rng| {
+        let child = format!("c{}", CHILD_ROTATION.next_key(rng, op_count));
+        op_count += 1;
         let op = match rng.random_range(0..100) {
-            0..70 => Op::new("add", [dealt]),
+            0..70 => Op::new("add", [op_count]),
             70..95 => Op::on(&child, "read", &[]),
             _ => Op::on(&child, "where", &[]),
         };
@@ -58,11 +58,11 @@ fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocat
             "add" => {
                 let job = op.number(0).and_then(|job| u64::try_from(job).ok());
                 let job = job.ok_or_else(|| CallError::NotSent("a job is a whole number".to_owned()))?;
-                work(client, node, op.key(), job).await.map(|_| op.value())
+                submit_job(client, node, op.key(), job).await.map(|_| op.value())
             }
             "read" => {
-                let done = done(client, node, op.key()).await?;
-                Ok(Value::list(done.into_iter().map(shown).collect::<Result<Vec<_>, _>>()?))
+                let completed_jobs = completed_jobs(client, node, op.key()).await?;
+                Ok(Value::list(completed_jobs.into_iter().map(u64_to_value).collect::<Result<Vec<_>, _>>()?))
             }
             "where" => Ok(Value::list(nodes(client, node, op.key()).await?.into_iter().map(Value::text))),
             other => Err(CallError::NotSent(format!("no operation `{other}` in this workload"))),

@@ -5,7 +5,7 @@ use netsplit_runtime::system::Offer;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
-use crate::op::{deal, reads_of_all};
+use crate::op::{generate_scripts, read_all_keys};
 use crate::register::invoke;
 use crate::{Op, Script, Shape, Workload, over_http};
 
@@ -16,9 +16,9 @@ pub const CLAIM: Workload = Workload {
     needs: &[Offer::Links, Offer::Claim],
     generate,
     setup: |_| Vec::new(),
-    finale: reads_of_all,
+    finale: read_all_keys,
     client: |net, deadline| over_http(net, deadline, invoke),
-    checkers: |promise| promise.of_registers(models::register::claim()),
+    checkers: |promise| promise.register_checkers(models::register::claim()),
     pure: |op| op.f == "read",
 };
 
@@ -26,13 +26,13 @@ pub const CLAIM: Workload = Workload {
 const OPERATIONS_PER_ALIAS: usize = 12;
 
 fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
-    let mut dealt = 0;
-    deal(rng, shape, |rng| {
-        let alias = format!("a{}", dealt / OPERATIONS_PER_ALIAS);
-        let nth = dealt % OPERATIONS_PER_ALIAS;
-        dealt += 1;
-        if nth == 0 || rng.random_range(0..100) < 60 {
-            Op::on(&alias, "claim", &[&format!("https://example.com/{alias}/{nth}")])
+    let mut op_count = 0;
+    generate_scripts(rng, shape, |rng| {
+        let alias = format!("a{}", op_count / OPERATIONS_PER_ALIAS);
+        let position = op_count % OPERATIONS_PER_ALIAS;
+        op_count += 1;
+        if position == 0 || rng.random_range(0..100) < 60 {
+            Op::on(&alias, "claim", &[&format!("https://example.com/{alias}/{position}")])
         } else {
             Op::on(&alias, "read", &[])
         }

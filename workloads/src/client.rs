@@ -10,6 +10,8 @@ use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::net::http;
 
 use crate::Op;
+#[doc(hidden)]
+pub use crate::compat::in_client::*;
 
 /// An operation under way: what was observed, or why nothing was.
 pub type Invocation<'a> = LocalBoxFuture<'a, Result<Value, CallError>>;
@@ -39,19 +41,19 @@ pub trait Client {
 }
 
 /// Does one operation at a node over HTTP.
-pub type OverHttp = for<'a> fn(&'a mut http::Client, &'a Arc<str>, &'a Op) -> Invocation<'a>;
+pub type HttpInvokeFn = for<'a> fn(&'a mut http::Client, &'a Arc<str>, &'a Op) -> Invocation<'a>;
 
 /// A client that speaks HTTP.
-pub fn over_http(net: Net, deadline: Duration, invoke: OverHttp) -> Box<dyn Client> {
-    Box::new(Http { client: http::Client::new(net, deadline), invoke })
+pub fn over_http(net: Net, deadline: Duration, invoke: HttpInvokeFn) -> Box<dyn Client> {
+    Box::new(HttpWorkloadClient { client: http::Client::new(net, deadline), invoke })
 }
 
-struct Http {
+struct HttpWorkloadClient {
     client: http::Client,
-    invoke: OverHttp,
+    invoke: HttpInvokeFn,
 }
 
-impl Client for Http {
+impl Client for HttpWorkloadClient {
     fn invoke<'a>(&'a mut self, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
         (self.invoke)(&mut self.client, node, op)
     }

@@ -8,17 +8,17 @@ use futures::FutureExt;
 use netsplit_checker::counter::Counter;
 use netsplit_checker::{Checker, Value};
 use netsplit_runtime::clients::shortener::LinkClient;
-use netsplit_runtime::clients::shortener::{Answer, code};
+use netsplit_runtime::clients::shortener::{WriteResult, code};
 use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::net::http::Client;
 use netsplit_runtime::system::{Level, Offer};
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
-use crate::op::{ROTATION, deal, deal_surges, reads_of_all};
-use crate::ping::shown;
-use crate::retarget::{first_url, setup};
-use crate::{Invocation, Op, Promise, Script, Shape, Workload, over_http};
+use crate::op::{DEFAULT_ROTATION, generate_scripts, generate_scripts_with_bursts, read_all_keys};
+use crate::ping::u64_to_value;
+use crate::retarget::{initial_url, setup};
+use crate::{ConsistencyGuarantee, Invocation, Op, Script, Shape, Workload, over_http};
 
 /// The workload.
 pub const COUNTER: Workload = Workload {
@@ -27,7 +27,7 @@ pub const COUNTER: Workload = Workload {
     needs: &[Offer::Links, Offer::Count],
     generate,
     setup,
-    finale: reads_of_all,
+    finale: read_all_keys,
     client: |net, deadline| over_http(net, deadline, invoke),
     checkers,
     pure: |op| op.f == "read",
@@ -43,22 +43,22 @@ pub const COUNTER_RETARGET: Workload = Workload {
 };
 
 fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
-    let mut dealt = 0;
-    deal(rng, shape, |rng| {
-        let key = code(&first_url(ROTATION.next(rng, dealt)));
-        dealt += 1;
+    let mut op_count = 0;
+    generate_scripts(rng, shape, |rng| {
+        let key = code(&initial_url(DEFAULT_ROTATION.next_key(rng, op_count)));
+        op_count += 1;
         Op::on(&key, if rng.random_range(0..100) < 60 { "increment" } else { "read" }, &[])
     })
 }
 
 fn generate_mixed(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
-    let mut dealt = 0;
-    deal_surges(rng, shape, |rng| {
-        let key = code(&first_url(ROTATION.next(rng, dealt)));
-        dealt += 1;
+    let mut op_count = 0;
+    generate_scripts_with_bursts(rng, shape, |rng| {
+        let key = code(&initial_url(DEFAULT_ROTATION.next_key(rng, op_count)));
+        op_count += 1;
         match rng.random_range(0..100) {
             0..55 => Op::on(&key, "increment", &[]),
-            55..65 => Op::on(&key, "write", &[&format!("https://example.com/{dealt}/new")]),
+            55..65 => Op::on(&key, "write", &[&format!("https://example.com/{op_count}/new")]),
             _ => Op::on(&key, "read", &[]),
         }
     })
@@ -66,7 +66,7 @@ fn generate_mixed(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
 
 /// Where recency is not promised a count may lag behind, but never show more than was asked for; when all is quiet it is
 /// exact.
-fn checkers(promise: Promise) -> Vec<Box<dyn Checker>> {
+fn checkers(promise: ConsistencyGuarantee) -> Vec<Box<dyn Checker>> {
     let may_lag = !matches!(promise.level, Level::Linearizable | Level::Serializable);
     vec![Box::new(Counter { initial: 0, settled_from: Some(promise.settled_from), may_lag })]
 }
@@ -80,14 +80,14 @@ fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocat
                 // What does not exist is not counted.
                 None => Err(CallError::Refused("the link does not exist".into())),
             },
-            "read" => shown(client.redirects(node, op.key()).await?),
+            "read" => u64_to_value(client.redirects(node, op.key()).await?),
             "write" => match client.retarget(node, op.key(), op.arg(0)).await? {
-                Answer::Done => Ok(op.value()),
-                refused => Err(CallError::Refused(format!("{refused:?}"))),
+                WriteResult::Done => Ok(op.value()),
+                refusal => Err(CallError::Refused(format!("{refusal:?}"))),
             },
             "create" => match client.create(node, op.arg(0)).await? {
-                Answer::Done => Ok(op.value()),
-                refused => Err(CallError::Refused(format!("{refused:?}"))),
+                WriteResult::Done => Ok(op.value()),
+                refusal => Err(CallError::Refused(format!("{refusal:?}"))),
             },
             other => Err(CallError::NotSent(format!("no operation `{other}` in this workload"))),
         }

@@ -10,7 +10,7 @@ use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
 
 use crate::op::Planned;
-use crate::retarget::{RETARGET, first_url};
+use crate::retarget::{RETARGET, initial_url};
 use crate::{Op, Script, Shape, Workload};
 
 /// The workload.
@@ -26,29 +26,29 @@ pub const CROWD: Workload = Workload {
 const CROWDS_PER_LINK: u64 = 5;
 
 /// How many are in a crowd, those who write among them.
-const SIZE: u64 = 5;
+const CROWD_SIZE: u64 = 5;
 
 /// Those who write come within so many milliseconds.
-const WRITES_MS: u64 = 10;
+const WRITE_WINDOW_MS: u64 = 10;
 
 /// Those who read come within so many: a slow disk takes as long for a write.
-const READS_MS: u64 = 150;
+const READ_WINDOW_MS: u64 = 150;
 
 /// Plans as many crowds as the rate allows; in every third two clients bring a new target each.
 fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
     let mut scripts = vec![Script::new(); shape.clients];
     let length_ms = u64::try_from(shape.length.as_millis()).unwrap_or(u64::MAX);
-    let crowds = (length_ms.saturating_mul(u64::from(shape.rate)) / 1000).div_ceil(SIZE).max(1);
-    for crowd in 0..crowds {
-        let link = first_url(usize::try_from(crowd / CROWDS_PER_LINK).unwrap_or(usize::MAX));
-        let writes = if rng.random_ratio(1, 3) { 2 } else { 1 };
-        for nth in 0..SIZE {
-            let (op, within_ms) = if nth < writes {
-                (Op::on(&code(&link), "write", &[&format!("{link}/{crowd}/{nth}")]), WRITES_MS)
+    let crowd_count = (length_ms.saturating_mul(u64::from(shape.rate)) / 1000).div_ceil(CROWD_SIZE).max(1);
+    for crowd in 0..crowd_count {
+        let link = initial_url(usize::try_from(crowd / CROWDS_PER_LINK).unwrap_or(usize::MAX));
+        let write_count = if rng.random_ratio(1, 3) { 2 } else { 1 };
+        for op_index in 0..CROWD_SIZE {
+            let (op, window_ms) = if op_index < write_count {
+                (Op::on(&code(&link), "write", &[&format!("{link}/{crowd}/{op_index}")]), WRITE_WINDOW_MS)
             } else {
-                (Op::on(&code(&link), "read", &[]), READS_MS)
+                (Op::on(&code(&link), "read", &[]), READ_WINDOW_MS)
             };
-            let at_ms = crowd * length_ms / crowds + rng.random_range(0..within_ms);
+            let at_ms = crowd * length_ms / crowd_count + rng.random_range(0..window_ms);
             let node = shape.nodes.choose(rng).expect("a cluster has a node").clone();
             scripts[rng.random_range(0..shape.clients)].push(Planned { at_ms, node, op });
         }
@@ -68,16 +68,19 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_write_is_followed_by_reads_of_its_link_and_the_rate_is_kept() {
+    fn follows_each_write_with_reads_at_the_configured_rate() {
         let nodes = vec!["n1".to_owned(), "n2".to_owned()];
         let shape = Shape { nodes, clients: 10, rate: 80, length: Duration::from_secs(30) };
         let scripts = generate(&mut ChaCha8Rng::seed_from_u64(1), &shape);
         assert!(scripts.iter().all(|script| script.is_sorted_by_key(|planned| planned.at_ms)));
-        let all = scripts.concat();
-        assert_eq!(all.len(), 2400);
-        for write in all.iter().filter(|planned| planned.op.f == "write") {
-            let soon = |read: &&Planned| (write.at_ms..write.at_ms + READS_MS).contains(&read.at_ms);
-            let reads = all.iter().filter(|one| one.op.f == "read" && one.op.key == write.op.key).filter(soon);
+        let operations = scripts.concat();
+        assert_eq!(operations.len(), 2400);
+        for write in operations.iter().filter(|planned| planned.op.f == "write") {
+            let is_in_window = |read: &&Planned| (write.at_ms..write.at_ms + READ_WINDOW_MS).contains(&read.at_ms);
+            let reads = operations
+                .iter()
+                .filter(|planned| planned.op.f == "read" && planned.op.key == write.op.key)
+                .filter(is_in_window);
             assert!(reads.count() >= 2, "{write:?}");
         }
     }

@@ -10,8 +10,8 @@ use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::net::http::Client;
 use netsplit_runtime::system::Offer;
 
-use crate::op::deal;
-use crate::ping::shown;
+use crate::op::generate_scripts;
+use crate::ping::u64_to_value;
 use crate::{Invocation, Op, Workload, over_http};
 
 /// The workload.
@@ -19,17 +19,17 @@ pub const JOB: Workload = Workload {
     name: "job",
     about: "run a singleton job through any node; checks that two leaders never act at the same time",
     needs: &[Offer::Job],
-    generate: |rng, shape| deal(rng, shape, |_| an_act()),
+    generate: |rng, shape| generate_scripts(rng, shape, |_| act_op()),
     setup: |_| Vec::new(),
     // Somebody leads again, and every node finds it.
-    finale: |_| vec![an_act()],
+    finale: |_| vec![act_op()],
     client: |net, deadline| over_http(net, deadline, invoke),
     checkers: |_| -> Vec<Box<dyn Checker>> { vec![Box::new(Leader)] },
     // An act that nobody was told of took a number, and numbers may have gaps.
     pure: |_| true,
 };
 
-fn an_act() -> Op {
+fn act_op() -> Op {
     Op { f: "act".into(), key: None, args: Vec::new() }
 }
 
@@ -38,7 +38,7 @@ fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocat
         match op.f.as_str() {
             "act" => {
                 let act = act(client, node).await?;
-                Ok(Value::list([shown(act.token)?, shown(act.number)?, Value::text(act.by)]))
+                Ok(Value::list([u64_to_value(act.token)?, u64_to_value(act.number)?, Value::text(act.by)]))
             }
             other => Err(CallError::NotSent(format!("no operation `{other}` in this workload"))),
         }

@@ -44,6 +44,7 @@ pub mod children;
 #[doc(hidden)]
 pub mod claim;
 pub mod client;
+mod compat;
 #[doc(hidden)]
 pub mod counter;
 #[doc(hidden)]
@@ -94,9 +95,11 @@ use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::system::Offer;
 use rand_chacha::ChaCha8Rng;
 
+#[doc(hidden)]
+pub use crate::compat::in_root::*;
 pub use client::{Client, Invocation, over_http};
 pub use op::{Op, Planned, Script};
-pub use promise::Promise;
+pub use promise::ConsistencyGuarantee;
 
 /// The size of a run: what a workload plans its operations for.
 #[derive(Clone, Debug)]
@@ -146,17 +149,17 @@ pub struct Workload {
     /// Makes a client on this network; each of its calls has this deadline.
     pub client: fn(Net, Duration) -> Box<dyn Client>,
     /// The checkers that judge the history, for the consistency that the system promises.
-    pub checkers: fn(Promise) -> Vec<Box<dyn Checker>>,
+    pub checkers: fn(ConsistencyGuarantee) -> Vec<Box<dyn Checker>>,
     /// Whether an operation only reads, as the checkers' models see it: one without an answer is then recorded as failed.
     pub pure: fn(&Op) -> bool,
 }
 
 /// How the history records the end of a call: `ok`, `fail` if it surely had no effect, else `info`.
-pub fn outcome(result: &Result<Value, CallError>, pure: bool) -> Outcome<'_> {
+pub fn outcome(result: &Result<Value, CallError>, is_read_only: bool) -> Outcome<'_> {
     match result {
         Ok(value) => Outcome::Ok(value),
         Err(CallError::NotSent(_) | CallError::Refused(_)) => Outcome::Fail,
-        Err(CallError::Lost(_)) if pure => Outcome::Fail,
+        Err(CallError::Lost(_)) if is_read_only => Outcome::Fail,
         Err(CallError::Lost(_)) => Outcome::Info,
     }
 }

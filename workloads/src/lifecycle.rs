@@ -8,7 +8,7 @@ use netsplit_runtime::system::Offer;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
-use crate::op::{Rotation, deal, reads_of_all};
+use crate::op::{KeyRotation, generate_scripts, read_all_keys};
 use crate::register::invoke;
 use crate::{Op, Script, Shape, Workload, over_http};
 
@@ -19,21 +19,21 @@ pub const LIFECYCLE: Workload = Workload {
     needs: &[Offer::Links, Offer::Retarget, Offer::Claim, Offer::Delete],
     generate,
     setup: |_| Vec::new(),
-    finale: reads_of_all,
+    finale: read_all_keys,
     client: |net, deadline| over_http(net, deadline, invoke),
-    checkers: |promise| promise.of_registers(models::register::register()),
+    checkers: |promise| promise.register_checkers(models::register::register()),
     pure: |op| op.f == "read",
 };
 
 /// Aliases get few operations each, so that the last ones are often seen at the end.
-const ALIASES: Rotation = Rotation { in_use: 3, operations: 20 };
+const ALIAS_ROTATION: KeyRotation = KeyRotation { active_keys: 3, ops_per_key: 20 };
 
 fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
-    let mut dealt = 0;
-    deal(rng, shape, |rng| {
-        let alias = format!("l{}", ALIASES.next(rng, dealt));
-        dealt += 1;
-        let url = format!("https://example.com/{alias}/{dealt}");
+    let mut op_count = 0;
+    generate_scripts(rng, shape, |rng| {
+        let alias = format!("l{}", ALIAS_ROTATION.next_key(rng, op_count));
+        op_count += 1;
+        let url = format!("https://example.com/{alias}/{op_count}");
         match rng.random_range(0..100) {
             0..40 => Op::on(&alias, "read", &[]),
             40..65 => Op::on(&alias, "claim", &[&url]),

@@ -8,12 +8,14 @@ use rand::Rng;
 use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
 
-use crate::op::ROTATION;
+#[doc(hidden)]
+pub use crate::compat::in_load::*;
+use crate::op::DEFAULT_ROTATION;
 
 /// How operations are spread over keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
-pub struct Keys {
+pub struct KeyDistribution {
     /// How many are in use at a time.
     pub in_use: usize,
     /// After so many operations, or transactions, new ones take their places.
@@ -24,48 +26,58 @@ pub struct Keys {
     pub steps: u32,
 }
 
-impl Keys {
+impl KeyDistribution {
     /// The usual ones of single operations.
-    pub const OF_OPERATIONS: Keys =
-        Keys { in_use: ROTATION.in_use, lifetime: ROTATION.in_use * ROTATION.operations, hot_percent: 0, steps: 1 };
+    pub const DEFAULT_FOR_OPERATIONS: KeyDistribution = KeyDistribution {
+        in_use: DEFAULT_ROTATION.active_keys,
+        lifetime: DEFAULT_ROTATION.active_keys * DEFAULT_ROTATION.ops_per_key,
+        hot_percent: 0,
+        steps: 1,
+    };
 
     /// The usual ones of transactions: few enough for them to meet, and no list grows long.
-    pub const OF_TRANSACTIONS: Keys = Keys { in_use: 5, lifetime: 80, hot_percent: 0, steps: 4 };
+    pub const DEFAULT_FOR_TRANSACTIONS: KeyDistribution =
+        KeyDistribution { in_use: 5, lifetime: 80, hot_percent: 0, steps: 4 };
 
     /// Others for the same kind of operations.
     #[must_use]
-    pub fn varied(self, rng: &mut ChaCha8Rng) -> Keys {
-        let hot_percent = one_of(rng, &[0, 0, 25, 50]);
+    pub fn randomized(self, rng: &mut ChaCha8Rng) -> KeyDistribution {
+        let hot_percent = choose_from(rng, &[0, 0, 25, 50]);
         if self.steps == 1 {
-            let in_use = one_of(rng, &[1, 3, 3, 6]);
-            return Keys { in_use, lifetime: in_use * one_of(rng, &[10, 20, 40]), hot_percent, steps: 1 };
+            let in_use = choose_from(rng, &[1, 3, 3, 6]);
+            return KeyDistribution {
+                in_use,
+                lifetime: in_use * choose_from(rng, &[10, 20, 40]),
+                hot_percent,
+                steps: 1,
+            };
         }
-        let (in_use, lifetime) = (one_of(rng, &[3, 5, 8]), one_of(rng, &[6, 12, 12, 80]));
-        Keys { in_use, lifetime, hot_percent, steps: one_of(rng, &[2, 4, 6, 8]) }
+        let (in_use, lifetime) = (choose_from(rng, &[3, 5, 8]), choose_from(rng, &[6, 12, 12, 80]));
+        KeyDistribution { in_use, lifetime, hot_percent, steps: choose_from(rng, &[2, 4, 6, 8]) }
     }
 
     /// So many, which are never replaced.
     #[must_use]
-    pub fn lasting(self, in_use: usize) -> Keys {
-        Keys { in_use, lifetime: usize::MAX, hot_percent: 0, ..self }
+    pub fn with_fixed_keys(self, in_use: usize) -> KeyDistribution {
+        KeyDistribution { in_use, lifetime: usize::MAX, hot_percent: 0, ..self }
     }
 
     /// The number of the next key, after so many operations were dealt.
-    pub(crate) fn next(&self, rng: &mut ChaCha8Rng, dealt: usize) -> usize {
+    pub(crate) fn next_key(&self, rng: &mut ChaCha8Rng, op_count: usize) -> usize {
         let is_hot = self.hot_percent > 0 && rng.random_ratio(self.hot_percent, 100);
-        self.retired(dealt) + if is_hot { 0 } else { rng.random_range(0..self.in_use) }
+        self.retired_key_count(op_count) + if is_hot { 0 } else { rng.random_range(0..self.in_use) }
     }
 
     /// How many are not in use any more by then.
-    pub(crate) fn retired(&self, dealt: usize) -> usize {
-        dealt / self.lifetime * self.in_use
+    pub(crate) fn retired_key_count(&self, op_count: usize) -> usize {
+        op_count / self.lifetime * self.in_use
     }
 }
 
 /// `3 new keys every 120 operations, 66 % on one key`
-impl fmt::Display for Keys {
+impl fmt::Display for KeyDistribution {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Keys { in_use, lifetime, hot_percent, steps } = *self;
+        let KeyDistribution { in_use, lifetime, hot_percent, steps } = *self;
         match in_use {
             1 if lifetime == usize::MAX => f.write_str("one key for all ")?,
             _ if lifetime == usize::MAX => write!(f, "{in_use} keys for all ")?,
@@ -85,13 +97,13 @@ impl fmt::Display for Keys {
 }
 
 /// How many clients there are, and how many operations a second they ask for together: from a seventh of the usual rate to twice that.
-pub fn clients_and_rate(rng: &mut ChaCha8Rng, usual_rate: u32) -> (usize, u32) {
-    let (clients, sevenths) = one_of(rng, &[(2, 1), (3, 2), (5, 2), (5, 4), (10, 4), (10, 7), (20, 7), (20, 14)]);
-    (clients, usual_rate.saturating_mul(sevenths).div_ceil(7))
+pub fn clients_and_rate(rng: &mut ChaCha8Rng, default_rate: u32) -> (usize, u32) {
+    let (clients, sevenths) = choose_from(rng, &[(2, 1), (3, 2), (5, 2), (5, 4), (10, 4), (10, 7), (20, 7), (20, 14)]);
+    (clients, default_rate.saturating_mul(sevenths).div_ceil(7))
 }
 
-fn one_of<T: Copy>(rng: &mut ChaCha8Rng, all: &[T]) -> T {
-    *all.choose(rng).expect("there is a choice")
+fn choose_from<T: Copy>(rng: &mut ChaCha8Rng, choices: &[T]) -> T {
+    *choices.choose(rng).expect("there is a choice")
 }
 
 #[cfg(test)]
@@ -101,15 +113,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn keys_are_used_as_they_are_described() {
+    fn key_usage_matches_the_description() {
         let (keys, rng) =
-            (Keys { in_use: 5, lifetime: 12, hot_percent: 50, steps: 6 }, &mut ChaCha8Rng::seed_from_u64(1));
+            (KeyDistribution { in_use: 5, lifetime: 12, hot_percent: 50, steps: 6 }, &mut ChaCha8Rng::seed_from_u64(1));
         assert_eq!(keys.to_string(), "5 new keys every 12 transactions of up to 6 steps, 60 % on one key");
-        let numbers: Vec<usize> = (0..6000).map(|dealt| keys.next(rng, dealt)).collect();
-        assert!(numbers.chunks(12).enumerate().all(|(round, used)| used.iter().all(|number| number / 5 == round)));
-        let hottest = numbers.iter().filter(|number| *number % 5 == 0).count();
-        assert!((3450..3750).contains(&hottest), "{hottest}");
-        assert_eq!(keys.lasting(2).to_string(), "2 keys for all transactions of up to 6 steps");
-        assert_eq!((0..6000).map(|dealt| keys.lasting(2).next(rng, dealt)).max(), Some(1));
+        let key_indices: Vec<usize> = (0..6000).map(|op_count| keys.next_key(rng, op_count)).collect();
+        assert!(
+            key_indices
+                .chunks(12)
+                .enumerate()
+                .all(|(round, round_keys)| round_keys.iter().all(|number| number / 5 == round))
+        );
+        let hot_key_count = key_indices.iter().filter(|number| *number % 5 == 0).count();
+        assert!((3450..3750).contains(&hot_key_count), "{hot_key_count}");
+        assert_eq!(keys.with_fixed_keys(2).to_string(), "2 keys for all transactions of up to 6 steps");
+        assert_eq!((0..6000).map(|op_count| keys.with_fixed_keys(2).next_key(rng, op_count)).max(), Some(1));
     }
 }

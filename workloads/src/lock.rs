@@ -11,15 +11,15 @@ use netsplit_checker::fencing::Fencing;
 use netsplit_checker::models::fenced_mutex::FencedMutexSpec;
 use netsplit_checker::{Checker, Linearizable, Value};
 use netsplit_runtime::clients::shortener::LinkClient;
-use netsplit_runtime::clients::shortener::{Answer, Fenced, Lock, code};
+use netsplit_runtime::clients::shortener::{FencedWriteResult, Lock, WriteResult, code};
 use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::net::http::Client;
 use netsplit_runtime::system::Offer;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
-use crate::op::{deal, deal_surges, keys, reads_of_all};
-use crate::ping::shown;
+use crate::op::{generate_scripts, generate_scripts_with_bursts, keys, read_all_keys};
+use crate::ping::u64_to_value;
 use crate::{Invocation, Op, Script, Shape, Workload, over_http};
 
 /// The workload.
@@ -30,7 +30,7 @@ pub const LOCK: Workload = Workload {
     needs: &[Offer::Links, Offer::Locks],
     generate,
     setup,
-    finale: reads_of_all,
+    finale: read_all_keys,
     client: |net, deadline| over_http(net, deadline, invoke),
     checkers: |_| -> Vec<Box<dyn Checker>> { vec![Box::new(Linearizable::new(FencedMutexSpec)), Box::new(Fencing)] },
     pure: |op| op.f == "read",
@@ -46,9 +46,9 @@ pub const LOCK_DELETE: Workload = Workload {
 };
 
 /// What a client does with a lock, in turn.
-const TURN: &[&str] = &["acquire", "write", "write", "release", "write"];
-const MIXED_TURNS: [&[&str]; 4] = [
-    TURN,
+const LOCK_SEQUENCE: &[&str] = &["acquire", "write", "write", "release", "write"];
+const MIXED_LOCK_SEQUENCES: [&[&str]; 4] = [
+    LOCK_SEQUENCE,
     // Another may take the lock and give it back while one is still asking for it.
     &["acquire", "release"],
     &["acquire", "write", "delete", "create", "release", "write"],
@@ -57,43 +57,43 @@ const MIXED_TURNS: [&[&str]; 4] = [
 
 /// How many locks are in use at a time, and for how long.
 const ACTIVE_LOCKS: u64 = 3;
-const IN_USE_MS: u64 = 4000;
+const LOCK_LIFETIME_MS: u64 = 4000;
 
 fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
-    let scripts = deal(rng, shape, |_| Op::on("", "", &[]));
-    take_turns(rng, scripts, |_| TURN)
+    let scripts = generate_scripts(rng, shape, |_| Op::on("", "", &[]));
+    assign_lock_sequences(rng, scripts, |_| LOCK_SEQUENCE)
 }
 
 fn generate_mixed(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
-    let scripts = deal_surges(rng, shape, |_| Op::on("", "", &[]));
-    take_turns(rng, scripts, |rng| MIXED_TURNS[rng.random_range(0..MIXED_TURNS.len())])
+    let scripts = generate_scripts_with_bursts(rng, shape, |_| Op::on("", "", &[]));
+    assign_lock_sequences(rng, scripts, |rng| MIXED_LOCK_SEQUENCES[rng.random_range(0..MIXED_LOCK_SEQUENCES.len())])
 }
 
 /// Gives each client turns, one after the other, each with a lock.
-fn take_turns(
+fn assign_lock_sequences(
     rng: &mut ChaCha8Rng,
     mut scripts: Vec<Script>,
-    next_turn: fn(&mut ChaCha8Rng) -> &'static [&'static str],
+    next_sequence: fn(&mut ChaCha8Rng) -> &'static [&'static str],
 ) -> Vec<Script> {
-    let mut written = 0;
+    let mut write_count = 0;
     for script in &mut scripts {
-        let (mut lock, mut turn) = (String::new(), [].iter());
+        let (mut lock, mut sequence) = (String::new(), [].iter());
         for planned in script {
-            let f = turn.next().unwrap_or_else(|| {
-                turn = next_turn(rng).iter();
-                turn.next().expect("there is something to do")
+            let op_name = sequence.next().unwrap_or_else(|| {
+                sequence = next_sequence(rng).iter();
+                sequence.next().expect("there is something to do")
             });
-            if *f == "acquire" {
-                let round = planned.at_ms / IN_USE_MS;
+            if *op_name == "acquire" {
+                let round = planned.at_ms / LOCK_LIFETIME_MS;
                 lock = format!("l{}", round * ACTIVE_LOCKS + rng.random_range(0..ACTIVE_LOCKS));
             }
-            planned.op = match *f {
+            planned.op = match *op_name {
                 "write" | "retarget" => {
-                    written += 1;
-                    Op::on(&lock, f, &[&format!("https://example.com/{lock}/{written}")])
+                    write_count += 1;
+                    Op::on(&lock, op_name, &[&format!("https://example.com/{lock}/{write_count}")])
                 }
-                "create" => Op::on(&lock, f, &[&first_url(&lock)]),
-                _ => Op::on(&lock, f, &[]),
+                "create" => Op::on(&lock, op_name, &[&initial_url(&lock)]),
+                _ => Op::on(&lock, op_name, &[]),
             };
         }
     }
@@ -101,23 +101,23 @@ fn take_turns(
 }
 
 /// The url that the link which a lock guards is created with.
-fn first_url(lock: &str) -> String {
+fn initial_url(lock: &str) -> String {
     format!("https://example.com/{lock}")
 }
 
-fn guarded(lock: &str) -> String {
-    code(&first_url(lock))
+fn guarded_link_code(lock: &str) -> String {
+    code(&initial_url(lock))
 }
 
 /// Creates every link that is guarded.
 fn setup(scripts: &[Script]) -> Vec<Op> {
-    keys(scripts).iter().map(|lock| Op::on(lock, "create", &[&first_url(lock)])).collect()
+    keys(scripts).iter().map(|lock| Op::on(lock, "create", &[&initial_url(lock)])).collect()
 }
 
 /// A process that does not know what became of its call ends, and its tokens with it.
 fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
     async move {
-        let result = ask(client, node, op).await;
+        let result = send_request(client, node, op).await;
         if matches!(result, Err(CallError::Lost(_))) && !(LOCK.pure)(op) {
             client.notes.clear();
         }
@@ -126,40 +126,42 @@ fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocat
     .boxed_local()
 }
 
-async fn ask(client: &mut Client, node: &Arc<str>, op: &Op) -> Result<Value, CallError> {
-    let noted = client.notes.get(op.key()).copied();
-    let noted = noted.ok_or_else(|| CallError::NotSent("this process never held the lock".into()));
+async fn send_request(client: &mut Client, node: &Arc<str>, op: &Op) -> Result<Value, CallError> {
+    let saved_token = client.notes.get(op.key()).copied();
+    let saved_token = saved_token.ok_or_else(|| CallError::NotSent("this process never held the lock".into()));
     let mut links = LinkClient::new(client);
     match op.f.as_str() {
         "acquire" => match links.lock(node, op.key()).await? {
             Lock::Granted(token) => {
                 client.notes.insert(op.key().to_owned(), token);
-                shown(token)
+                u64_to_value(token)
             }
             Lock::Held => Ok(Value::refused(Value::Nil)),
         },
-        "release" => match links.unlock(node, op.key(), noted?).await? {
-            Answer::Done => Ok(Value::Nil),
-            Answer::Absent | Answer::Refused(None) => Ok(Value::refused(Value::Nil)),
-            Answer::Refused(Some(holder)) => Ok(Value::refused(Value::text(holder))),
+        "release" => match links.unlock(node, op.key(), saved_token?).await? {
+            WriteResult::Done => Ok(Value::Nil),
+            WriteResult::Absent | WriteResult::Refused(None) => Ok(Value::refused(Value::Nil)),
+            WriteResult::Refused(Some(holder)) => Ok(Value::refused(Value::text(holder))),
         },
-        "write" => match links.retarget_fenced(node, &guarded(op.key()), noted?, op.arg(0)).await? {
-            Fenced::Done => Ok(op.value()),
-            Fenced::Stale(newest) => Ok(Value::refused(shown(newest)?)),
-            Fenced::Absent => Err(CallError::Refused("the link does not exist".into())),
+        "write" => match links.retarget_fenced(node, &guarded_link_code(op.key()), saved_token?, op.arg(0)).await? {
+            FencedWriteResult::Done => Ok(op.value()),
+            FencedWriteResult::Stale(newest_token) => Ok(Value::refused(u64_to_value(newest_token)?)),
+            FencedWriteResult::Absent => Err(CallError::Refused("the link does not exist".into())),
         },
-        "read" => Ok(links.follow(node, &guarded(op.key())).await?.as_deref().map_or(Value::Nil, Value::from)),
-        "create" => done(&links.create(node, op.arg(0)).await?, op),
-        "delete" => done(&links.delete(node, &guarded(op.key())).await?, op),
-        "retarget" => done(&links.retarget(node, &guarded(op.key()), op.arg(0)).await?, op),
+        "read" => {
+            Ok(links.follow(node, &guarded_link_code(op.key())).await?.as_deref().map_or(Value::Nil, Value::from))
+        }
+        "create" => require_success(&links.create(node, op.arg(0)).await?, op),
+        "delete" => require_success(&links.delete(node, &guarded_link_code(op.key())).await?, op),
+        "retarget" => require_success(&links.retarget(node, &guarded_link_code(op.key()), op.arg(0)).await?, op),
         other => Err(CallError::NotSent(format!("no operation `{other}` in this workload"))),
     }
 }
 
 /// Of what is done to the guarded link without the lock, only that it was done is of interest.
-fn done(answer: &Answer, op: &Op) -> Result<Value, CallError> {
-    match answer {
-        Answer::Done => Ok(op.value()),
-        refused => Err(CallError::Refused(format!("{refused:?}"))),
+fn require_success(response: &WriteResult, op: &Op) -> Result<Value, CallError> {
+    match response {
+        WriteResult::Done => Ok(op.value()),
+        refusal => Err(CallError::Refused(format!("{refusal:?}"))),
     }
 }

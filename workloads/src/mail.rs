@@ -5,7 +5,7 @@ use std::sync::Arc;
 use futures::FutureExt;
 use netsplit_checker::mailbox::Mailbox;
 use netsplit_checker::{Checker, Value};
-use netsplit_runtime::clients::mailbox::{arrived, send};
+use netsplit_runtime::clients::mailbox::{list_received, send};
 use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::net::http::Client;
 use netsplit_runtime::system::Offer;
@@ -13,7 +13,7 @@ use rand::Rng;
 use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
 
-use crate::op::deal;
+use crate::op::generate_scripts;
 use crate::{Invocation, Op, Script, Shape, Workload, over_http};
 
 /// The workload.
@@ -32,14 +32,14 @@ pub const MAIL: Workload = Workload {
 
 /// The key of an operation is whose mailbox it is about.
 fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
-    let mut sent = 0;
-    deal(rng, shape, |rng| {
+    let mut send_count = 0;
+    generate_scripts(rng, shape, |rng| {
         if rng.random_range(0..100) < 10 {
             return Op { f: "read".into(), key: None, args: Vec::new() };
         }
-        sent += 1;
+        send_count += 1;
         let receiver = shape.nodes.choose(rng).expect("a cluster has a node");
-        Op::on(receiver, "send", &[&format!("m{sent}")])
+        Op::on(receiver, "send", &[&format!("m{send_count}")])
     })
 }
 
@@ -48,8 +48,10 @@ fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocat
         match op.f.as_str() {
             "send" => send(client, node, op.key(), op.arg(0)).await.map(|_| Value::Nil),
             "read" => {
-                let letters = arrived(client, node).await?.into_iter();
-                Ok(Value::list(letters.map(|letter| Value::list([Value::text(letter.from), Value::text(letter.text)]))))
+                let messages = list_received(client, node).await?.into_iter();
+                Ok(Value::list(
+                    messages.map(|message| Value::list([Value::text(message.from), Value::text(message.text)])),
+                ))
             }
             other => Err(CallError::NotSent(format!("no operation `{other}` in this workload"))),
         }

@@ -11,7 +11,7 @@ use netsplit_runtime::net::Net;
 use netsplit_runtime::system::Offer;
 use rand_chacha::ChaCha8Rng;
 
-use crate::op::{ROTATION, deal};
+use crate::op::{DEFAULT_ROTATION, generate_scripts};
 use crate::{Client, Op, Planned, Script, Shape, Workload};
 
 /// What it asks of a system: `acquire` and `release` of a key. Both have the same number, which no other holder has.
@@ -33,28 +33,28 @@ pub const fn mutex(client: fn(Net, Duration) -> Box<dyn Client>) -> Workload {
 }
 
 fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
-    let mut dealt = 0;
-    let acquisitions = deal(rng, &Shape { rate: shape.rate.div_ceil(2), ..shape.clone() }, |rng| {
-        let key = format!("l{}", ROTATION.next(rng, dealt));
-        dealt += 1;
-        Op { key: Some(key), ..Op::new("acquire", [dealt]) }
+    let mut op_count = 0;
+    let acquisitions = generate_scripts(rng, &Shape { rate: shape.rate.div_ceil(2), ..shape.clone() }, |rng| {
+        let key = format!("l{}", DEFAULT_ROTATION.next_key(rng, op_count));
+        op_count += 1;
+        Op { key: Some(key), ..Op::new("acquire", [op_count]) }
     });
-    let turn = |acquire: Planned| {
+    let with_release = |acquire: Planned| {
         let mut release = acquire.clone();
         release.op.f = "release".into();
         [acquire, release]
     };
-    acquisitions.into_iter().map(|script| script.into_iter().flat_map(turn).collect()).collect()
+    acquisitions.into_iter().map(|script| script.into_iter().flat_map(with_release).collect()).collect()
 }
 
 struct MutualExclusion;
 
 /// An acquisition, by the indices of its events.
-struct Hold {
-    acquire: u64,
-    granted: u64,
+struct Acquisition {
+    acquire_index: u64,
+    grant_index: u64,
     /// `None` if its holder never came to it: nobody knows how long that one relied on the lock.
-    release: Option<u64>,
+    release_index: Option<u64>,
 }
 
 impl Checker for MutualExclusion {
@@ -67,37 +67,40 @@ impl Checker for MutualExclusion {
             Ok(operations) => operations,
             Err(unpaired) => return unpaired.into(),
         };
-        let locks = holds(&operations);
+        let locks = acquisitions_by_lock(&operations);
         let pairs = || locks.iter().flat_map(|(key, holds)| holds.windows(2).map(move |pair| (*key, pair)));
-        if !pairs().any(|(_, pair)| pair[0].release.is_some()) {
+        if !pairs().any(|(_, pair)| pair[0].release_index.is_some()) {
             return Verdict::vacuous("no lock was acquired a second time");
         }
-        let found: Vec<Evidence> = pairs().filter_map(|(key, pair)| overlap(key, &pair[0], &pair[1])).collect();
-        if found.is_empty() { Verdict::VALID } else { Verdict::Invalid(found) }
+        let violations: Vec<Evidence> =
+            pairs().filter_map(|(key, pair)| find_overlap(key, &pair[0], &pair[1])).collect();
+        if violations.is_empty() { Verdict::VALID } else { Verdict::Invalid(violations) }
     }
 }
 
 /// The acquisitions of each lock, in the order in which they were granted.
-fn holds<'h>(operations: &[Operation<'h>]) -> BTreeMap<&'h Value, Vec<Hold>> {
-    let named = |f| operations.iter().filter(move |operation| operation.f() == f);
-    let releases: BTreeMap<_, _> = named("release").map(|it| (&it.invocation.value, it.index())).collect();
-    let mut locks: BTreeMap<_, Vec<Hold>> = BTreeMap::new();
-    for acquire in named("acquire") {
+fn acquisitions_by_lock<'h>(operations: &[Operation<'h>]) -> BTreeMap<&'h Value, Vec<Acquisition>> {
+    let operations_named = |f| operations.iter().filter(move |operation| operation.f() == f);
+    let releases: BTreeMap<_, _> =
+        operations_named("release").map(|operation| (&operation.invocation.value, operation.index())).collect();
+    let mut locks: BTreeMap<_, Vec<Acquisition>> = BTreeMap::new();
+    for acquire in operations_named("acquire") {
         if let (Outcome::Ok(_), Some(completion)) = (acquire.outcome(), acquire.completion) {
             let release = releases.get(&acquire.invocation.value).copied();
-            let hold = Hold { acquire: acquire.index(), granted: completion.index, release };
+            let hold =
+                Acquisition { acquire_index: acquire.index(), grant_index: completion.index, release_index: release };
             locks.entry(&acquire.invocation.key).or_default().push(hold);
         }
     }
     for holds in locks.values_mut() {
-        holds.sort_by_key(|hold| hold.granted);
+        holds.sort_by_key(|hold| hold.grant_index);
     }
     locks
 }
 
-fn overlap(key: &Value, first: &Hold, second: &Hold) -> Option<Evidence> {
-    let release = first.release.filter(|release| second.granted < *release)?;
-    let (first, second) = (first.acquire, second.acquire);
+fn find_overlap(key: &Value, first: &Acquisition, second: &Acquisition) -> Option<Evidence> {
+    let release = first.release_index.filter(|release| second.grant_index < *release)?;
+    let (first, second) = (first.acquire_index, second.acquire_index);
     Some(Evidence {
         anomaly: "two-holders".into(),
         summary: format!(

@@ -14,9 +14,9 @@ use netsplit_runtime::system::{Level, Offer};
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
-use crate::op::{deal, reads_of_all};
-use crate::presence::DEADLY;
-use crate::{Invocation, Op, Promise, Script, Shape, Workload, over_http};
+use crate::op::{generate_scripts, read_all_keys};
+use crate::presence::FATAL_EVENTS;
+use crate::{ConsistencyGuarantee, Invocation, Op, Script, Shape, Workload, over_http};
 
 /// The workload.
 pub const NAMES: Workload = Workload {
@@ -25,7 +25,7 @@ pub const NAMES: Workload = Workload {
     needs: &[Offer::Names],
     generate,
     setup: |_| Vec::new(),
-    finale: reads_of_all,
+    finale: read_all_keys,
     client: |net, deadline| over_http(net, deadline, invoke),
     checkers,
     pure: |op| op.f == "read",
@@ -38,13 +38,13 @@ const ACTIVE_NAMES: usize = 5;
 const OPERATIONS_PER_NAME: usize = 100;
 
 fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
-    let mut dealt = 0;
-    deal(rng, shape, |rng| {
-        let round = dealt / (ACTIVE_NAMES * OPERATIONS_PER_NAME);
+    let mut op_count = 0;
+    generate_scripts(rng, shape, |rng| {
+        let round = op_count / (ACTIVE_NAMES * OPERATIONS_PER_NAME);
         let name = format!("name{}", round * ACTIVE_NAMES + rng.random_range(0..ACTIVE_NAMES));
-        dealt += 1;
+        op_count += 1;
         if rng.random_range(0..100) < 30 {
-            Op::on(&name, "claim", &[&format!("p{dealt}")])
+            Op::on(&name, "claim", &[&format!("p{op_count}")])
         } else {
             Op::on(&name, "read", &[])
         }
@@ -52,14 +52,17 @@ fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
 }
 
 /// Where two holders are promised never to be, none are; else all agree on one when all is quiet. No name is taken from who lives.
-fn checkers(promise: Promise) -> Vec<Box<dyn Checker>> {
-    let kept = |settled_from| Box::new(KeptNames { deadly: DEADLY, settled_from });
-    let Promise { level, settled_from } = promise;
+fn checkers(promise: ConsistencyGuarantee) -> Vec<Box<dyn Checker>> {
+    let retention_checker = |settled_from| Box::new(KeptNames { deadly: FATAL_EVENTS, settled_from });
+    let ConsistencyGuarantee { level, settled_from } = promise;
     match level {
-        Level::Linearizable => vec![Box::new(SingleHolder { deadly: DEADLY }), kept(None)],
+        Level::Linearizable => vec![Box::new(SingleHolder { deadly: FATAL_EVENTS }), retention_checker(None)],
         // A process ends with its node, and its name is free again.
         _ => {
-            vec![Box::new(Eventual { settled_from, ephemeral: true, ..Eventual::default() }), kept(Some(settled_from))]
+            vec![
+                Box::new(Eventual { settled_from, ephemeral: true, ..Eventual::default() }),
+                retention_checker(Some(settled_from)),
+            ]
         }
     }
 }
@@ -69,8 +72,8 @@ fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocat
         match op.f.as_str() {
             "claim" => {
                 let holder = register(client, node, op.key(), op.arg(0)).await?;
-                let answer = Value::from(holder.as_str());
-                Ok(if holder == op.arg(0) { answer } else { Value::refused(answer) })
+                let holder_value = Value::from(holder.as_str());
+                Ok(if holder == op.arg(0) { holder_value } else { Value::refused(holder_value) })
             }
             "read" => Ok(call(client, node, op.key()).await?.as_deref().map_or(Value::Nil, Value::from)),
             other => Err(CallError::NotSent(format!("no operation `{other}` in this workload"))),

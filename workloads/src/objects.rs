@@ -13,9 +13,11 @@ use rand_chacha::ChaCha8Rng;
 use serde_json::Value as Json;
 
 use crate::append::APPEND;
+#[doc(hidden)]
+pub use crate::compat::in_objects::*;
 use crate::counter::COUNTER;
-use crate::load::Keys;
-use crate::op::{deal, reads_of_all};
+use crate::load::KeyDistribution;
+use crate::op::{generate_scripts, read_all_keys};
 use crate::read_write::read_write;
 use crate::set::SET;
 use crate::transaction::{TXN, step};
@@ -32,29 +34,29 @@ pub const COUNTERS: Offer = Offer::Other("counters");
 /// that step, with what was read in the place of the null.
 pub const LISTS: Offer = Offer::Other("lists");
 
-type NewClient = fn(Net, Duration) -> Box<dyn Client>;
+type ClientFactory = fn(Net, Duration) -> Box<dyn Client>;
 
 /// [`read_write`] with compare-and-set: `cas` has the number that it expects, and the one to write.
-pub const fn registers_with_cas(client: NewClient) -> Workload {
+pub const fn registers_with_cas(client: ClientFactory) -> Workload {
     Workload {
         name: "read-write-cas",
         about: "read, write and compare-and-set registers; checks that each register is linearizable",
-        generate: |rng, shape| cas_on(rng, shape, Keys::OF_OPERATIONS),
+        generate: |rng, shape| generate_cas_ops(rng, shape, KeyDistribution::DEFAULT_FOR_OPERATIONS),
         ..read_write(client)
     }
 }
 
 /// Numbers are added to one set, and at the end looked for at every node.
-pub const fn set(client: NewClient) -> Workload {
+pub const fn set(client: ClientFactory) -> Workload {
     Workload {
         name: "add",
         about: "add numbers to a set and read it from every node at the end; checks for lost writes",
         needs: &[SETS],
         generate: |rng, shape| {
-            let mut added = 0;
-            deal(rng, shape, |_| {
-                added += 1;
-                Op::new("add", [added])
+            let mut add_count = 0;
+            generate_scripts(rng, shape, |_| {
+                add_count += 1;
+                Op::new("add", [add_count])
             })
         },
         finale: |scripts| vec![Op::new("read", arguments(scripts).cloned())],
@@ -64,75 +66,75 @@ pub const fn set(client: NewClient) -> Workload {
 }
 
 /// Counters are incremented and read.
-pub const fn counter(client: NewClient) -> Workload {
+pub const fn counter(client: ClientFactory) -> Workload {
     Workload {
         name: "increment",
         about: "increment and read counters; checks that every increment is counted once",
         needs: &[COUNTERS],
-        generate: |rng, shape| increments_on(rng, shape, Keys::OF_OPERATIONS),
+        generate: |rng, shape| generate_increments(rng, shape, KeyDistribution::DEFAULT_FOR_OPERATIONS),
         setup: |_| Vec::new(),
-        finale: reads_of_all,
+        finale: read_all_keys,
         client,
         ..COUNTER
     }
 }
 
 /// Numbers are appended to lists, and the lists are read: each read tells the order of all appends before it.
-pub const fn lists(client: NewClient) -> Workload {
+pub const fn lists(client: ClientFactory) -> Workload {
     Workload {
         name: "append-one",
         about: "append numbers to lists and read them; checks that no element is lost, duplicated or reordered",
         needs: &[LISTS],
-        generate: |rng, shape| appends_on(rng, shape, Keys::OF_OPERATIONS),
-        finale: reads_of_lists,
+        generate: |rng, shape| generate_appends(rng, shape, KeyDistribution::DEFAULT_FOR_OPERATIONS),
+        finale: read_all_lists,
         client,
         ..APPEND
     }
 }
 
 /// The operations of [`counter`] on these keys.
-pub fn increments_on(rng: &mut ChaCha8Rng, shape: &Shape, keys: Keys) -> Vec<Script> {
-    on_keys(rng, shape, keys, |rng, key, _| {
+pub fn generate_increments(rng: &mut ChaCha8Rng, shape: &Shape, keys: KeyDistribution) -> Vec<Script> {
+    generate_keyed_ops(rng, shape, keys, |rng, key, _| {
         Op::on(key, if rng.random_range(0..100) < 60 { "increment" } else { "read" }, &[])
     })
 }
 
 /// The operations of [`lists`] on these keys.
-pub fn appends_on(rng: &mut ChaCha8Rng, shape: &Shape, keys: Keys) -> Vec<Script> {
-    on_keys(rng, shape, keys, |rng, key, new| {
-        let step = if rng.random() { step("append", key, new) } else { step("r", key, Json::Null) };
+pub fn generate_appends(rng: &mut ChaCha8Rng, shape: &Shape, keys: KeyDistribution) -> Vec<Script> {
+    generate_keyed_ops(rng, shape, keys, |rng, key, new_value| {
+        let step = if rng.random() { step("append", key, new_value) } else { step("r", key, Json::Null) };
         Op::new(TXN, [step])
     })
 }
 
-/// Operations on keys that take turns; `next` makes one from a key and a number that is new.
-fn on_keys(
+/// Operations on keys that take turns; `make_op` makes one from a key and a number that is new.
+fn generate_keyed_ops(
     rng: &mut ChaCha8Rng,
     shape: &Shape,
-    keys: Keys,
-    mut next: impl FnMut(&mut ChaCha8Rng, &str, usize) -> Op,
+    keys: KeyDistribution,
+    mut make_op: impl FnMut(&mut ChaCha8Rng, &str, usize) -> Op,
 ) -> Vec<Script> {
-    let mut dealt = 0;
-    deal(rng, shape, |rng| {
-        let key = format!("k{}", keys.next(rng, dealt));
-        dealt += 1;
-        next(rng, &key, dealt)
+    let mut op_count = 0;
+    generate_scripts(rng, shape, |rng| {
+        let key = format!("k{}", keys.next_key(rng, op_count));
+        op_count += 1;
+        make_op(rng, &key, op_count)
     })
 }
 
 /// The operations of [`registers_with_cas`] on these keys. Each compare-and-set expects what the write before it leaves behind, in
 /// the order of their times.
-pub fn cas_on(rng: &mut ChaCha8Rng, shape: &Shape, keys: Keys) -> Vec<Script> {
-    let mut last: BTreeMap<String, usize> = BTreeMap::new();
-    on_keys(rng, shape, keys, |rng, key, new| {
-        let on_key = |op: Op| Op { key: Some(key.to_owned()), ..op };
-        let chance = rng.random_range(0..100);
-        if chance < 50 {
-            return on_key(Op::on(key, "read", &[]));
+pub fn generate_cas_ops(rng: &mut ChaCha8Rng, shape: &Shape, keys: KeyDistribution) -> Vec<Script> {
+    let mut last_written: BTreeMap<String, usize> = BTreeMap::new();
+    generate_keyed_ops(rng, shape, keys, |rng, key, new_value| {
+        let with_key = |op: Op| Op { key: Some(key.to_owned()), ..op };
+        let percentile = rng.random_range(0..100);
+        if percentile < 50 {
+            return with_key(Op::on(key, "read", &[]));
         }
-        match last.insert(key.to_owned(), new) {
-            Some(old) if chance < 70 => on_key(Op::new("cas", [old, new])),
-            _ => on_key(Op::new("write", [new])),
+        match last_written.insert(key.to_owned(), new_value) {
+            Some(old_value) if percentile < 70 => with_key(Op::new("cas", [old_value, new_value])),
+            _ => with_key(Op::new("write", [new_value])),
         }
     })
 }
@@ -142,7 +144,7 @@ fn arguments(scripts: &[Script]) -> impl Iterator<Item = &Json> {
 }
 
 /// One transaction of one read for each list.
-fn reads_of_lists(scripts: &[Script]) -> Vec<Op> {
+fn read_all_lists(scripts: &[Script]) -> Vec<Op> {
     let mut lists: Vec<&str> = arguments(scripts).filter_map(|step| step[1].as_str()).collect();
     lists.sort_unstable();
     lists.dedup();
@@ -169,31 +171,36 @@ mod tests {
     }
 
     #[test]
-    fn no_number_is_written_twice() {
+    fn written_values_are_unique() {
         for workload in [registers_with_cas(no_client), set(no_client), lists(no_client)] {
             let operations = operations(&workload);
-            let written: Vec<i64> = operations.iter().filter(|op| !(workload.pure)(op)).filter_map(written).collect();
-            let distinct: BTreeSet<&i64> = written.iter().collect();
-            assert!(written.len() > 100 && distinct.len() == written.len(), "{}: {written:?}", workload.name);
+            let written_values: Vec<i64> =
+                operations.iter().filter(|op| !(workload.pure)(op)).filter_map(written_value).collect();
+            let distinct: BTreeSet<&i64> = written_values.iter().collect();
+            assert!(
+                written_values.len() > 100 && distinct.len() == written_values.len(),
+                "{}: {written_values:?}",
+                workload.name
+            );
         }
     }
 
-    fn written(op: &Op) -> Option<i64> {
-        let last = op.args.last()?;
-        last.as_i64().or_else(|| last[2].as_i64())
+    fn written_value(op: &Op) -> Option<i64> {
+        let last_arg = op.args.last()?;
+        last_arg.as_i64().or_else(|| last_arg[2].as_i64())
     }
 
     #[test]
-    fn a_compare_and_set_expects_the_last_write() {
-        let mut last = BTreeMap::new();
-        let mut swaps = 0;
+    fn cas_expects_the_previous_write() {
+        let mut last_written = BTreeMap::new();
+        let mut cas_count = 0;
         for op in operations(&registers_with_cas(no_client)).into_iter().filter(|op| op.f != "read") {
-            let before = last.insert(op.key.clone(), written(&op));
+            let previous_value = last_written.insert(op.key.clone(), written_value(&op));
             if op.f == "cas" {
-                swaps += 1;
-                assert_eq!(before, Some(op.number(0)));
+                cas_count += 1;
+                assert_eq!(previous_value, Some(op.number(0)));
             }
         }
-        assert!(swaps > 20, "{swaps} compare-and-sets");
+        assert!(cas_count > 20, "{cas_count} compare-and-sets");
     }
 }

@@ -14,8 +14,8 @@ use rand::Rng;
 use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
 
-use crate::op::deal;
-use crate::{Invocation, Op, Promise, Script, Shape, Workload, over_http};
+use crate::op::generate_scripts;
+use crate::{ConsistencyGuarantee, Invocation, Op, Script, Shape, Workload, over_http};
 
 /// The workload.
 pub const PING: Workload = Workload {
@@ -24,18 +24,18 @@ pub const PING: Workload = Workload {
     needs: &[Offer::Pings],
     generate,
     setup: |_| Vec::new(),
-    finale,
+    finale: final_reads,
     client: |net, deadline| over_http(net, deadline, invoke),
     checkers,
     pure: |op| op.f != "add",
 };
 
 /// Faults that a consumer that keeps nothing on disk may forget its counts at.
-const FORGETFUL: &[&str] = &["crash", "power-loss"];
+const STATE_LOSING_FAULTS: &[&str] = &["crash", "power-loss"];
 
 /// The key of an operation is the producer that it is about.
 fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
-    let mut scripts = deal(rng, shape, |rng| {
+    let mut scripts = generate_scripts(rng, shape, |rng| {
         let producer = shape.nodes.choose(rng).expect("a cluster has a node");
         Op::on(producer, if rng.random() { "add" } else { "read" }, &[])
     });
@@ -46,7 +46,7 @@ fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
 }
 
 /// Every node's count is asked of every node.
-fn finale(scripts: &[Script]) -> Vec<Op> {
+fn final_reads(scripts: &[Script]) -> Vec<Op> {
     let mut nodes: Vec<&str> = scripts.iter().flatten().map(|planned| planned.node.as_str()).collect();
     nodes.sort_unstable();
     nodes.dedup();
@@ -55,9 +55,9 @@ fn finale(scripts: &[Script]) -> Vec<Op> {
 
 /// A consumer may lag, but never shows a ping that nobody sent and never goes back while its node lives; when all is
 /// quiet, every consumer shows every producer's count.
-fn checkers(promise: Promise) -> Vec<Box<dyn Checker>> {
-    let counted = Counter { initial: 0, settled_from: Some(promise.settled_from), may_lag: true };
-    vec![Box::new(counted), Box::new(Monotonic { forgetful: FORGETFUL })]
+fn checkers(promise: ConsistencyGuarantee) -> Vec<Box<dyn Checker>> {
+    let counter_checker = Counter { initial: 0, settled_from: Some(promise.settled_from), may_lag: true };
+    vec![Box::new(counter_checker), Box::new(Monotonic { forgetful: STATE_LOSING_FAULTS })]
 }
 
 fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
@@ -66,13 +66,13 @@ fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocat
         match op.f.as_str() {
             // The checker counts pings, not what the producer says that it has counted.
             "add" => client.ping(node).await.map(|_| Value::Nil),
-            "read" => shown(client.count(node, op.key()).await?),
-            "total" => shown(client.total(node).await?),
+            "read" => u64_to_value(client.count(node, op.key()).await?),
+            "total" => u64_to_value(client.total(node).await?),
             "counts" => {
                 let counts = client.counts(node).await?;
                 let entries: Result<Vec<_>, CallError> = counts
                     .into_iter()
-                    .map(|(node, count)| Ok((Value::text(node), count.map_or(Ok(Value::Nil), shown)?)))
+                    .map(|(node, count)| Ok((Value::text(node), count.map_or(Ok(Value::Nil), u64_to_value)?)))
                     .collect();
                 entries.map(Value::map)
             }
@@ -83,6 +83,6 @@ fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocat
 }
 
 /// A number as a history shows it; one that is too large for that is no observation.
-pub(crate) fn shown(number: u64) -> Result<Value, CallError> {
+pub(crate) fn u64_to_value(number: u64) -> Result<Value, CallError> {
     i64::try_from(number).map(Value::from).map_err(|error| CallError::Lost(error.to_string()))
 }

@@ -13,7 +13,7 @@ use netsplit_runtime::system::Offer;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
-use crate::op::{deal, reads_of_all};
+use crate::op::{generate_scripts, read_all_keys};
 use crate::{Invocation, Op, Script, Shape, Workload, over_http};
 
 /// The workload.
@@ -23,54 +23,55 @@ pub const PRESENCE: Workload = Workload {
     needs: &[Offer::Groups],
     generate,
     setup: |_| Vec::new(),
-    finale: reads_of_all,
+    finale: read_all_keys,
     client: |net, deadline| over_http(net, deadline, invoke),
     checkers: |promise| -> Vec<Box<dyn Checker>> {
-        vec![Box::new(Presence { settled_from: promise.settled_from, deadly: DEADLY })]
+        vec![Box::new(Presence { settled_from: promise.settled_from, deadly: FATAL_EVENTS })]
     },
     pure: |op| op.f == "read",
 };
 
 /// Faults, and ends, that members die with their node by.
-pub(crate) const DEADLY: &[&str] = &["crash", "power-loss", "amnesia", "exit", "dead"];
+pub(crate) const FATAL_EVENTS: &[&str] = &["crash", "power-loss", "amnesia", "exit", "dead"];
 
 /// How many groups there are.
-const GROUPS: usize = 5;
+const GROUP_COUNT: usize = 5;
 
 /// A leave is of one of so many members, the latest.
-const LATEST: usize = 20;
+const RECENT_MEMBER_WINDOW: usize = 20;
 
 fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
-    let mut present: Vec<(String, String)> = Vec::new();
-    let mut joined = 0;
-    let mut scripts = deal(rng, shape, |rng| {
-        let group = format!("g{}", rng.random_range(0..GROUPS));
+    let mut current_members: Vec<(String, String)> = Vec::new();
+    let mut join_count = 0;
+    let mut scripts = generate_scripts(rng, shape, |rng| {
+        let group = format!("g{}", rng.random_range(0..GROUP_COUNT));
         match rng.random_range(0..100) {
             0..40 => {
-                joined += 1;
-                let member = format!("m{joined}");
-                present.push((group.clone(), member.clone()));
+                join_count += 1;
+                let member = format!("m{join_count}");
+                current_members.push((group.clone(), member.clone()));
                 Op::on(&group, "join", &[&member])
             }
-            40..65 if !present.is_empty() => {
-                let (group, member) =
-                    present.remove(rng.random_range(present.len().saturating_sub(LATEST)..present.len()));
+            40..65 if !current_members.is_empty() => {
+                let (group, member) = current_members.remove(
+                    rng.random_range(current_members.len().saturating_sub(RECENT_MEMBER_WINDOW)..current_members.len()),
+                );
                 Op::on(&group, "leave", &[&member])
             }
             _ => Op::on(&group, "read", &[]),
         }
     });
-    at_home(&mut scripts);
+    route_leaves_to_home_nodes(&mut scripts);
     scripts
 }
 
 /// Has every member leave where it joined.
-fn at_home(scripts: &mut [Script]) {
+fn route_leaves_to_home_nodes(scripts: &mut [Script]) {
     let joins = scripts.iter().flatten().filter(|planned| planned.op.f == "join");
-    let homes: BTreeMap<String, String> =
+    let home_nodes: BTreeMap<String, String> =
         joins.map(|planned| (planned.op.arg(0).to_owned(), planned.node.clone())).collect();
     for planned in scripts.iter_mut().flatten().filter(|planned| planned.op.f == "leave") {
-        planned.node.clone_from(&homes[planned.op.arg(0)]);
+        planned.node.clone_from(&home_nodes[planned.op.arg(0)]);
     }
 }
 

@@ -1,5 +1,7 @@
 //! What a history is held to: the level that its system promises under the faults of its run.
 
+#[doc(hidden)]
+pub use crate::compat::in_promise::*;
 use netsplit_checker::Checker;
 use netsplit_checker::eventual::Eventual;
 use netsplit_checker::registers::convergence::Convergence;
@@ -10,17 +12,17 @@ use netsplit_runtime::system::Level;
 
 /// What a history is held to.
 #[derive(Clone, Copy, Debug)]
-pub struct Promise {
+pub struct ConsistencyGuarantee {
     /// The level of consistency.
     pub level: Level,
     /// The index from which on operations began after the quiet period.
     pub settled_from: u64,
 }
 
-impl Promise {
+impl ConsistencyGuarantee {
     /// The checkers of registers: `linearizable` knows the operations at its level, the weaker ones read, write and
     /// compare-and-set.
-    pub fn of_registers(self, linearizable: impl Checker + 'static) -> Vec<Box<dyn Checker>> {
+    pub fn register_checkers(self, linearizable: impl Checker + 'static) -> Vec<Box<dyn Checker>> {
         let checker: Box<dyn Checker> = match self.level {
             Level::Linearizable | Level::Serializable => Box::new(linearizable),
             Level::Sequential => Box::new(Sequential::default()),
@@ -34,7 +36,7 @@ impl Promise {
     }
 
     /// The model of transactions that corresponds to the level.
-    pub fn of_transactions(self) -> Model {
+    pub fn transaction_model(self) -> Model {
         match self.level {
             Level::Linearizable => Model::StrictSerializable,
             Level::Serializable => Model::Serializable,

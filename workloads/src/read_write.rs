@@ -10,8 +10,10 @@ use netsplit_runtime::system::Offer;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
-use crate::load::Keys;
-use crate::op::{deal, reads_of_all};
+#[doc(hidden)]
+pub use crate::compat::in_read_write::*;
+use crate::load::KeyDistribution;
+use crate::op::{generate_scripts, read_all_keys};
 use crate::{Client, Op, Script, Shape, Workload};
 
 /// What it asks of a system: `read`, which answers a number or nothing, and `write`, of a number that is [`Op::number`] 0.
@@ -23,27 +25,27 @@ pub const fn read_write(client: fn(Net, Duration) -> Box<dyn Client>) -> Workloa
         name: "read-write",
         about: "read and write registers; checks that each register is linearizable",
         needs: &[REGISTERS],
-        generate: |rng, shape| on(rng, shape, Keys::OF_OPERATIONS),
+        generate: |rng, shape| generate_with_keys(rng, shape, KeyDistribution::DEFAULT_FOR_OPERATIONS),
         setup: |_| Vec::new(),
-        finale: reads_of_all,
+        finale: read_all_keys,
         client,
-        checkers: |promise| promise.of_registers(models::register::cas_register()),
+        checkers: |promise| promise.register_checkers(models::register::cas_register()),
         pure: |op| op.f == "read",
     }
 }
 
 /// Its operations on these keys.
-pub fn on(rng: &mut ChaCha8Rng, shape: &Shape, keys: Keys) -> Vec<Script> {
-    let mut dealt: usize = 0;
-    deal(rng, shape, |rng| {
-        let number = keys.next(rng, dealt);
-        dealt += 1;
-        let op = if rng.random() { Op::new("write", [dealt]) } else { Op::on("", "read", &[]) };
-        Op { key: Some(format!("k{number}")), ..op }
+pub fn generate_with_keys(rng: &mut ChaCha8Rng, shape: &Shape, keys: KeyDistribution) -> Vec<Script> {
+    let mut op_count: usize = 0;
+    generate_scripts(rng, shape, |rng| {
+        let key_index = keys.next_key(rng, op_count);
+        op_count += 1;
+        let op = if rng.random() { Op::new("write", [op_count]) } else { Op::on("", "read", &[]) };
+        Op { key: Some(format!("k{key_index}")), ..op }
     })
 }
 
 /// A number as a history shows it; nothing is what a register holds before its first write.
-pub fn shown(number: Option<i64>) -> Value {
+pub fn to_history_value(number: Option<i64>) -> Value {
     number.map_or(Value::Nil, Value::Int)
 }

@@ -14,8 +14,8 @@ use netsplit_runtime::system::Offer;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
-use crate::op::{ROTATION, creates, deal, reads_of_all};
-use crate::register::shown;
+use crate::op::{DEFAULT_ROTATION, create_link_ops, generate_scripts, read_all_keys};
+use crate::register::write_response_to_value;
 use crate::{Invocation, Op, Script, Shape, Workload, over_http};
 
 /// The workload.
@@ -25,9 +25,9 @@ pub const RETARGET: Workload = Workload {
     needs: &[Offer::Links, Offer::Retarget],
     generate,
     setup,
-    finale: reads_of_all,
+    finale: read_all_keys,
     client: |net, deadline| over_http(net, deadline, invoke),
-    checkers: |promise| promise.of_registers(models::register::cas_register()),
+    checkers: |promise| promise.register_checkers(models::register::cas_register()),
     pure: |op| op.f == "read",
 };
 
@@ -38,30 +38,30 @@ const READS_PERCENT: u32 = 72;
 const CREATES_PERCENT: u32 = 4;
 
 fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
-    let mut dealt = 0;
-    deal(rng, shape, |rng| {
-        let number = ROTATION.next(rng, dealt);
-        dealt += 1;
-        let key = code(&first_url(number));
-        let chance = rng.random_range(0..100);
-        if chance < READS_PERCENT {
+    let mut op_count = 0;
+    generate_scripts(rng, shape, |rng| {
+        let link_index = DEFAULT_ROTATION.next_key(rng, op_count);
+        op_count += 1;
+        let key = code(&initial_url(link_index));
+        let percentile = rng.random_range(0..100);
+        if percentile < READS_PERCENT {
             Op::on(&key, "read", &[])
-        } else if chance < READS_PERCENT + CREATES_PERCENT {
-            Op::on(&key, "create", &[&first_url(number)])
+        } else if percentile < READS_PERCENT + CREATES_PERCENT {
+            Op::on(&key, "create", &[&initial_url(link_index)])
         } else {
-            Op::on(&key, "write", &[&format!("https://example.com/{number}/{dealt}")])
+            Op::on(&key, "write", &[&format!("https://example.com/{link_index}/{op_count}")])
         }
     })
 }
 
 /// The url that a link is created with: the link's code is its hash.
-pub(crate) fn first_url(number: usize) -> String {
-    format!("https://example.com/{number}")
+pub(crate) fn initial_url(link_index: usize) -> String {
+    format!("https://example.com/{link_index}")
 }
 
 /// Creates every link that the scripts ask for.
 pub(crate) fn setup(scripts: &[Script]) -> Vec<Op> {
-    creates(scripts, first_url)
+    create_link_ops(scripts, initial_url)
 }
 
 fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
@@ -69,8 +69,8 @@ fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocat
         let mut client = LinkClient::new(client);
         match op.f.as_str() {
             "read" => Ok(client.follow(node, op.key()).await?.as_deref().map_or(Value::Nil, Value::from)),
-            "write" => Ok(shown(client.retarget(node, op.key(), op.arg(0)).await?, op)),
-            "create" => Ok(shown(client.create(node, op.arg(0)).await?, op)),
+            "write" => Ok(write_response_to_value(client.retarget(node, op.key(), op.arg(0)).await?, op)),
+            "create" => Ok(write_response_to_value(client.create(node, op.arg(0)).await?, op)),
             other => Err(CallError::NotSent(format!("no operation `{other}` in this workload"))),
         }
     }

@@ -14,8 +14,8 @@ use netsplit_runtime::system::{Level, Offer};
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 
-use crate::op::{Rotation, deal, reads_of_all};
-use crate::register::shown;
+use crate::op::{KeyRotation, generate_scripts, read_all_keys};
+use crate::register::write_response_to_value;
 use crate::{Invocation, Op, Script, Shape, Workload, over_http};
 
 /// The workload.
@@ -26,7 +26,7 @@ pub const SIBLINGS: Workload = Workload {
     needs: &[Offer::Links, Offer::Claim, Offer::Siblings],
     generate,
     setup: |_| Vec::new(),
-    finale: reads_of_all,
+    finale: read_all_keys,
     client: |net, deadline| over_http(net, deadline, invoke),
     checkers: |promise| -> Vec<Box<dyn Checker>> {
         let linearizable = promise.level == Level::Linearizable;
@@ -37,15 +37,15 @@ pub const SIBLINGS: Workload = Workload {
 
 /// Aliases are soon taken, and who comes later is refused; but each costs a final read of every node, which counts a redirect and may
 /// wait for a slow disk.
-const ALIASES: Rotation = Rotation { in_use: 3, operations: 16 };
+const ALIAS_ROTATION: KeyRotation = KeyRotation { active_keys: 3, ops_per_key: 16 };
 
 fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
-    let mut dealt = 0;
-    deal(rng, shape, |rng| {
-        let alias = format!("s{}", ALIASES.next(rng, dealt));
-        dealt += 1;
+    let mut op_count = 0;
+    generate_scripts(rng, shape, |rng| {
+        let alias = format!("s{}", ALIAS_ROTATION.next_key(rng, op_count));
+        op_count += 1;
         if rng.random_range(0..100) < 80 {
-            Op::on(&alias, "add", &[&format!("https://example.com/{alias}/{dealt}")])
+            Op::on(&alias, "add", &[&format!("https://example.com/{alias}/{op_count}")])
         } else {
             Op::on(&alias, "read", &[])
         }
@@ -56,7 +56,7 @@ fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocat
     async move {
         let mut client = LinkClient::new(client);
         match op.f.as_str() {
-            "add" => Ok(shown(client.claim(node, op.key(), op.arg(0)).await?, op)),
+            "add" => Ok(write_response_to_value(client.claim(node, op.key(), op.arg(0)).await?, op)),
             "read" => Ok(Value::list(client.targets(node, op.key()).await?.into_iter().map(Value::text))),
             other => Err(CallError::NotSent(format!("no operation `{other}` in this workload"))),
         }

@@ -15,14 +15,16 @@ pub(crate) fn step(f: &str, key: &str, value: impl Into<Json>) -> Json {
 }
 
 /// The body of the request that runs these micro-operations as one transaction.
-pub(crate) fn body(steps: &[Json]) -> String {
+pub(crate) fn request_body(steps: &[Json]) -> String {
     json!(steps).to_string()
 }
 
 /// What a transaction answered, as a history shows it.
-pub(crate) fn answer(body: &str) -> Result<Value, CallError> {
-    let answer: Result<Json, _> = serde_json::from_str(body);
-    answer.map(|json| op::shown(&json)).map_err(|error| CallError::Lost(format!("the answer is no JSON: {error}")))
+pub(crate) fn parse_response(body: &str) -> Result<Value, CallError> {
+    let parsed_json: Result<Json, _> = serde_json::from_str(body);
+    parsed_json
+        .map(|json| op::json_to_value(&json))
+        .map_err(|error| CallError::Lost(format!("the answer is no JSON: {error}")))
 }
 
 #[cfg(test)]
@@ -31,14 +33,14 @@ mod tests {
     use crate::Op;
 
     #[test]
-    fn a_transaction_is_shown_as_the_list_of_its_steps() {
+    fn formats_a_transaction_as_a_list_of_steps() {
         let args = [step("r", "a", Json::Null), step("append", "b", 7)];
-        assert_eq!(body(&args), r#"[["r","a",null],["append","b",7]]"#);
+        assert_eq!(request_body(&args), r#"[["r","a",null],["append","b",7]]"#);
         assert_eq!(Op::new(TXN, args.clone()).value().to_string(), r#"[["r" "a" nil] ["append" "b" 7]]"#);
         let [read, _] = args;
         assert_eq!(Op::new(TXN, [read]).value().to_string(), r#"[["r" "a" nil]]"#);
         assert_eq!(
-            answer(r#"[["r","a",[1,2]]]"#).map(|shown| shown.to_string()),
+            parse_response(r#"[["r","a",[1,2]]]"#).map(|value| value.to_string()),
             Ok(r#"[["r" "a" [1 2]]]"#.to_owned())
         );
     }

@@ -13,8 +13,8 @@ use rand::Rng;
 use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
 
-use crate::op::deal;
-use crate::ping::shown;
+use crate::op::generate_scripts;
+use crate::ping::u64_to_value;
 use crate::{Invocation, Op, Script, Shape, Workload, over_http};
 
 /// The workload.
@@ -24,42 +24,42 @@ pub const WORDS: Workload = Workload {
     needs: &[Offer::WordCounts],
     generate,
     setup: |_| Vec::new(),
-    finale,
+    finale: final_reads,
     client: |net, deadline| over_http(net, deadline, invoke),
     checkers: |_| -> Vec<Box<dyn Checker>> { vec![Box::new(WordCount)] },
     pure: |op| op.f == "read",
 };
 
 /// A job is as much work as so many operations of other workloads.
-const WEIGHT: u32 = 7;
+const JOB_COST_IN_OPS: u32 = 7;
 
 /// Reads are of one of so many jobs, the latest.
-const LATEST: usize = 6;
+const RECENT_JOB_WINDOW: usize = 6;
 
 const VOCABULARY: [&str; 10] = ["the", "net", "split", "node", "link", "and", "of", "map", "word", "again"];
 
 fn generate(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
-    let lighter = Shape { rate: shape.rate.div_ceil(WEIGHT), ..shape.clone() };
-    let mut submitted = 0_usize;
-    deal(rng, &lighter, |rng| {
-        if submitted == 0 || rng.random() {
-            submitted += 1;
-            return Op::on(&format!("j{submitted}"), "submit", &[&text(rng)]);
+    let reduced_shape = Shape { rate: shape.rate.div_ceil(JOB_COST_IN_OPS), ..shape.clone() };
+    let mut job_count = 0_usize;
+    generate_scripts(rng, &reduced_shape, |rng| {
+        if job_count == 0 || rng.random() {
+            job_count += 1;
+            return Op::on(&format!("j{job_count}"), "submit", &[&random_text(rng)]);
         }
-        let job = rng.random_range(submitted.saturating_sub(LATEST)..submitted) + 1;
+        let job = rng.random_range(job_count.saturating_sub(RECENT_JOB_WINDOW)..job_count) + 1;
         Op::on(&format!("j{job}"), "read", &[])
     })
 }
 
 /// A few chunks of words, most of them more than once.
-fn text(rng: &mut ChaCha8Rng) -> String {
+fn random_text(rng: &mut ChaCha8Rng) -> String {
     let words = rng.random_range(10..40);
     let words: Vec<&str> = (0..words).map(|_| *VOCABULARY.choose(rng).expect("there are words")).collect();
     words.join(" ")
 }
 
 /// Every job's counts; a job that is not done is asked for again.
-fn finale(scripts: &[Script]) -> Vec<Op> {
+fn final_reads(scripts: &[Script]) -> Vec<Op> {
     let submits = scripts.iter().flatten().filter(|planned| planned.op.f == "submit");
     submits.map(|planned| Op::on(planned.op.key(), "read", &[])).collect()
 }
@@ -71,7 +71,7 @@ fn invoke<'a>(client: &'a mut Client, node: &'a Arc<str>, op: &'a Op) -> Invocat
             "read" => match result(client, node, op.key()).await? {
                 None => Ok(Value::Nil),
                 Some(counts) => {
-                    let counts = counts.into_iter().map(|(word, count)| Ok((Value::text(word), shown(count)?)));
+                    let counts = counts.into_iter().map(|(word, count)| Ok((Value::text(word), u64_to_value(count)?)));
                     Ok(Value::map(counts.collect::<Result<Vec<_>, CallError>>()?))
                 }
             },

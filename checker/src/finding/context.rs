@@ -36,8 +36,8 @@ impl<'a> Context<'a> {
         Context { element: Some(noun), ..self }
     }
 
-    pub(super) fn object_noun(&self, default: &'a str) -> &'a str {
-        self.object.unwrap_or(default)
+    pub(super) fn object_noun(&self, default_noun: &'a str) -> &'a str {
+        self.object.unwrap_or(default_noun)
     }
 
     pub(super) fn element_noun(&self) -> &'a str {
@@ -45,13 +45,13 @@ impl<'a> Context<'a> {
     }
 
     /// Returns `alias "a1"`, or `the alias` if the history has no keys.
-    pub(super) fn object(&self, default: &'a str, key: &str) -> String {
-        let noun = self.object_noun(default);
-        if key.is_empty() { format!("the {noun}") } else { format!("{noun} {}", clip(key.to_owned())) }
+    pub(super) fn format_object(&self, default_noun: &'a str, key: &str) -> String {
+        let noun = self.object_noun(default_noun);
+        if key.is_empty() { format!("the {noun}") } else { format!("{noun} {}", truncate_text(key.to_owned())) }
     }
 
     fn operation(&self, index: u64) -> Option<&Operation<'a>> {
-        self.operations.binary_search_by_key(&index, Operation::index).ok().map(|at| &self.operations[at])
+        self.operations.binary_search_by_key(&index, Operation::index).ok().map(|position| &self.operations[position])
     }
 
     /// Returns `#4 at n1`, where n1 is the node that received the request, or `#4` if the node is unknown.
@@ -63,7 +63,7 @@ impl<'a> Context<'a> {
     }
 
     /// Returns the time from the completion of `first` to the start of `second`, such as `80 ms later`.
-    pub(super) fn later(&self, first: u64, second: u64) -> String {
+    pub(super) fn format_delay(&self, first: u64, second: u64) -> String {
         let gap = || self.operation(second)?.invocation.time.checked_sub(self.operation(first)?.completion?.time);
         match gap().map(|gap| gap.as_millis()) {
             None => "later".to_owned(),
@@ -75,7 +75,7 @@ impl<'a> Context<'a> {
 }
 
 /// Shortens a long text.
-pub(super) fn clip(mut text: String) -> String {
+pub(super) fn truncate_text(mut text: String) -> String {
     if let Some((end, _)) = text.char_indices().nth(MAX_CHARS) {
         text.truncate(end);
         text.push('…');
@@ -84,17 +84,17 @@ pub(super) fn clip(mut text: String) -> String {
 }
 
 /// Formats a value, shortened if it is long.
-pub(super) fn show(value: &Value) -> String {
-    clip(value.to_string())
+pub(super) fn format_value(value: &Value) -> String {
+    truncate_text(value.to_string())
 }
 
 /// Formats the name of a node without quotes.
-pub(super) fn node(name: &Value) -> String {
-    name.as_text().map_or_else(|| show(name), |name| clip(name.to_owned()))
+pub(super) fn format_node(name: &Value) -> String {
+    name.as_text().map_or_else(|| format_value(name), |name| truncate_text(name.to_owned()))
 }
 
 /// Returns `a`, `a and b`, or `a, b and c`. A long list ends with the number of omitted items.
-pub(super) fn list(items: &[String]) -> String {
+pub(super) fn format_list(items: &[String]) -> String {
     match items {
         [] => "nothing".to_owned(),
         [only] => only.clone(),
@@ -106,12 +106,12 @@ pub(super) fn list(items: &[String]) -> String {
 }
 
 /// Returns `#1, #4 and #6`.
-pub(super) fn indices(indices: &[u64]) -> String {
-    list(&indices.iter().map(|index| format!("#{index}")).collect::<Vec<_>>())
+pub(super) fn format_indices(indices: &[u64]) -> String {
+    format_list(&indices.iter().map(|index| format!("#{index}")).collect::<Vec<_>>())
 }
 
 /// Returns `once`, `twice` or `3 times`.
-pub(super) fn times(count: i64) -> String {
+pub(super) fn format_times(count: i64) -> String {
     match count {
         1 => "once".to_owned(),
         2 => "twice".to_owned(),

@@ -1,6 +1,6 @@
 //! Anomalies of sets, counters, queues, swaps and auctions.
 
-use super::context::{MAX_LISTED, clip, indices, list, show, times};
+use super::context::{MAX_LISTED, format_indices, format_list, format_times, format_value, truncate_text};
 use super::{Anomaly, Context, Title};
 use crate::Value;
 
@@ -45,37 +45,38 @@ impl Anomaly for SetAnomaly {
     }
 
     fn describe(&self, key: &str, context: &Context<'_>) -> String {
-        let element = format!("{} {}", context.element_noun(), clip(self.element.clone()));
-        let set =
-            |word: &str| if key.is_empty() { String::new() } else { format!(" {word} {}", context.object("set", key)) };
+        let element = format!("{} {}", context.element_noun(), truncate_text(self.element.clone()));
+        let set_phrase = |preposition: &str| {
+            if key.is_empty() { String::new() } else { format!(" {preposition} {}", context.format_object("set", key)) }
+        };
         let read = context.op(self.read);
         match self.problem {
             SetProblem::Missing { add, known, reappears } => {
-                let (write, to) = (context.op(add), set("to"));
-                let stored = if add == known {
-                    format!("Write {write} added {element}{to} and was acknowledged")
+                let (write, destination) = (context.op(add), set_phrase("to"));
+                let write_sentence = if add == known {
+                    format!("Write {write} added {element}{destination} and was acknowledged")
                 } else {
                     format!(
-                        "Write {write} tried to add {element}{to}, and {} showed that it was stored",
+                        "Write {write} tried to add {element}{destination}, and {} showed that it was stored",
                         context.op(known)
                     )
                 };
-                let again = if reappears { ". A read that started after that did include it" } else { "" };
+                let reappearance_note = if reappears { ". A read that started after that did include it" } else { "" };
                 format!(
-                    "{stored}. Read {read} started {} but did not include it{again}",
-                    context.later(known, self.read)
+                    "{write_sentence}. Read {read} started {} but did not include it{reappearance_note}",
+                    context.format_delay(known, self.read)
                 )
             }
             SetProblem::Phantom => {
-                format!("Read {read} returned {element}{} before any client had tried to add it", set("from"))
+                format!("Read {read} returned {element}{} before any client had tried to add it", set_phrase("from"))
             }
             SetProblem::Failed { add } => format!(
                 "Write {} tried to add {element}{} and failed, so it should have had no effect. Read {read} returned \
                  it anyway",
                 context.op(add),
-                set("to")
+                set_phrase("to")
             ),
-            SetProblem::Duplicated => format!("Read {read} returned {element}{} more than once", set("from")),
+            SetProblem::Duplicated => format!("Read {read} returned {element}{} more than once", set_phrase("from")),
         }
     }
 }
@@ -105,8 +106,8 @@ impl Updates {
         let noun = if self.has_decrements { "update" } else { "increment" };
         match self.indices.len() {
             0 => format!("no {noun}s"),
-            1 => format!("1 {noun} ({})", indices(&self.indices)),
-            count => format!("{count} {noun}s ({})", indices(&self.indices)),
+            1 => format!("1 {noun} ({})", format_indices(&self.indices)),
+            count => format!("{count} {noun}s ({})", format_indices(&self.indices)),
         }
     }
 }
@@ -131,34 +132,35 @@ impl Anomaly for CounterAnomaly {
     }
 
     fn describe(&self, key: &str, context: &Context<'_>) -> String {
-        let counter = context.object("counter", key);
-        let returned = |read: &u64, value: &i128| format!("Read {} returned {value} for {counter}", context.op(*read));
+        let counter = context.format_object("counter", key);
+        let describe_read =
+            |read: &u64, value: &i128| format!("Read {} returned {value} for {counter}", context.op(*read));
         match self {
             CounterAnomaly::TooLow { read, value, bound, updates } if updates.has_decrements => format!(
                 "{}. The value must be at least {bound}, even in the worst case for {}",
-                returned(read, value),
+                describe_read(read, value),
                 updates.describe()
             ),
             CounterAnomaly::TooLow { read, value, bound, updates } => format!(
                 "{}. The system had acknowledged {} before the read started, so the value must be at least {bound}",
-                returned(read, value),
+                describe_read(read, value),
                 updates.describe()
             ),
             CounterAnomaly::TooHigh { read, value, bound, updates } => format!(
                 "{}. By then, {} could have taken effect, so the value can be at most {bound}",
-                returned(read, value),
+                describe_read(read, value),
                 updates.describe()
             ),
             CounterAnomaly::NoSuchSum { read, value, updates } => format!(
                 "{} after the settle time. Clients had sent {}. These cannot add up to {value} if each acknowledged \
                  update counts once and each other update counts at most once",
-                returned(read, value),
+                describe_read(read, value),
                 updates.describe()
             ),
             CounterAnomaly::WentBack { node, reads: [(first, high), (second, low)] } => format!(
                 "Read #{first} at {node} returned {high} for {counter}. Read #{second} at the same node started {} but \
                  returned {low}, although {node} had not restarted",
-                context.later(*first, *second)
+                context.format_delay(*first, *second)
             ),
         }
     }
@@ -192,29 +194,38 @@ impl Anomaly for QueueAnomaly {
     }
 
     fn describe(&self, key: &str, context: &Context<'_>) -> String {
-        let (message, queue) = (show(&self.message), context.object("queue", key));
-        let ops = |indices: &[u64]| list(&indices.iter().map(|index| context.op(*index)).collect::<Vec<_>>());
-        let sent = [&self.acknowledged[..], &self.unknown[..]].concat();
-        let enqueued = match (&self.acknowledged[..], &self.unknown[..]) {
+        let (message, queue) = (format_value(&self.message), context.format_object("queue", key));
+        let format_ops =
+            |indices: &[u64]| format_list(&indices.iter().map(|index| context.op(*index)).collect::<Vec<_>>());
+        let possible_enqueues = [&self.acknowledged[..], &self.unknown[..]].concat();
+        let enqueue_sentence = match (&self.acknowledged[..], &self.unknown[..]) {
             ([], []) if self.failed.is_empty() => format!("No client enqueued message {message} in {queue}"),
-            ([], []) => format!("Every attempt to enqueue message {message} in {queue} failed ({})", ops(&self.failed)),
-            ([_], []) => format!("Enqueue {} put message {message} in {queue} and was acknowledged", ops(&sent)),
-            ([], [_]) => {
-                format!("Enqueue {} sent message {message} to {queue} once, with an unknown outcome", ops(&sent))
+            ([], []) => {
+                format!("Every attempt to enqueue message {message} in {queue} failed ({})", format_ops(&self.failed))
             }
-            _ => format!("Enqueues {} sent message {message} to {queue}", ops(&sent)),
+            ([_], []) => format!(
+                "Enqueue {} put message {message} in {queue} and was acknowledged",
+                format_ops(&possible_enqueues)
+            ),
+            ([], [_]) => {
+                format!(
+                    "Enqueue {} sent message {message} to {queue} once, with an unknown outcome",
+                    format_ops(&possible_enqueues)
+                )
+            }
+            _ => format!("Enqueues {} sent message {message} to {queue}", format_ops(&possible_enqueues)),
         };
-        let delivered = match (self.dequeues.len(), self.drain) {
+        let delivery_sentence = match (self.dequeues.len(), self.drain) {
             (0, Some(drain)) => {
                 format!("No dequeue returned it, and neither did the final drain {}", context.op(drain))
             }
             (0, None) => "No dequeue returned it".to_owned(),
             (count, _) => {
-                let count = times(i64::try_from(count).unwrap_or(i64::MAX));
-                format!("It was delivered {count}, to {}", ops(&self.dequeues))
+                let count = format_times(i64::try_from(count).unwrap_or(i64::MAX));
+                format!("It was delivered {count}, to {}", format_ops(&self.dequeues))
             }
         };
-        format!("{enqueued}. {delivered}")
+        format!("{enqueue_sentence}. {delivery_sentence}")
     }
 }
 
@@ -255,21 +266,32 @@ impl Anomaly for SnapshotAnomaly {
     fn describe(&self, _: &str, context: &Context<'_>) -> String {
         let (read, repeated, missing, swap, related, recovered) = match self {
             SnapshotAnomaly::Unexpected { read, value } => {
-                return format!("Snapshot {} contains {}, which no client had created", context.op(*read), show(value));
+                return format!(
+                    "Snapshot {} contains {}, which no client had created",
+                    context.op(*read),
+                    format_value(value)
+                );
             }
             SnapshotAnomaly::Torn { read, repeated, missing, swap, related, recovered } => {
                 (read, repeated, missing, swap, related, recovered)
             }
         };
         let objects = repeated.as_ref().map_or_else(String::new, |(_, holders)| {
-            format!("{}s {}", context.object_noun("key"), list(&holders.iter().map(show).collect::<Vec<_>>()))
+            format!(
+                "{}s {}",
+                context.object_noun("key"),
+                format_list(&holders.iter().map(format_value).collect::<Vec<_>>())
+            )
         });
         let mut sentences = vec!["Clients only swap values, so every snapshot must contain each value once".to_owned()];
         let mut problems = Vec::new();
-        problems
-            .extend(repeated.iter().map(|(value, _)| format!("shows the same value {} for {objects}", show(value))));
         problems.extend(
-            missing.iter().map(|(value, create)| format!("is missing {}, which #{create} created", show(value))),
+            repeated.iter().map(|(value, _)| format!("shows the same value {} for {objects}", format_value(value))),
+        );
+        problems.extend(
+            missing
+                .iter()
+                .map(|(value, create)| format!("is missing {}, which #{create} created", format_value(value))),
         );
         sentences.push(format!("Snapshot {} {}", context.op(*read), problems.join(", and ")));
         sentences.extend(swap.iter().map(|(swap, is_acknowledged)| {
@@ -282,7 +304,7 @@ impl Anomaly for SnapshotAnomaly {
         }));
         if (1..=MAX_LISTED).contains(&related.len()) {
             let (swaps, noun) = (if related.len() == 1 { "Swap" } else { "Swaps" }, context.object_noun("key"));
-            let related = list(&related.iter().map(|swap| context.op(*swap)).collect::<Vec<_>>());
+            let related = format_list(&related.iter().map(|swap| context.op(*swap)).collect::<Vec<_>>());
             sentences.push(format!("{swaps} {related} involved at least one of these {noun}s"));
         }
         sentences
@@ -292,16 +314,16 @@ impl Anomaly for SnapshotAnomaly {
 }
 
 /// An operation of an auction and the amount that it bid or announced.
-pub(crate) type Amount = (u64, i64);
+pub(crate) type IndexedAmount = (u64, i64);
 
 #[derive(Debug)]
 pub(crate) enum AuctionAnomaly {
     /// The announced amount had not been bid.
-    Phantom(Amount),
+    Phantom(IndexedAmount),
     /// Two announcements name different winners.
-    TwoWinners([Amount; 2]),
+    TwoWinners([IndexedAmount; 2]),
     /// A lower amount won, although `bid` was acknowledged before any announcement started.
-    Outbid { bid: Amount, winner: Amount },
+    Outbid { bid: IndexedAmount, winner: IndexedAmount },
 }
 
 impl Anomaly for AuctionAnomaly {
@@ -314,22 +336,24 @@ impl Anomaly for AuctionAnomaly {
     }
 
     fn describe(&self, key: &str, context: &Context<'_>) -> String {
-        let item = context.object("item", key);
-        let announced = |(index, amount): &Amount| {
+        let item = context.format_object("item", key);
+        let describe_announcement = |(index, amount): &IndexedAmount| {
             format!("Announcement {} named the bid of {amount} as the winner of {item}", context.op(*index))
         };
         match self {
-            AuctionAnomaly::Phantom(winner) => format!("{}, but no client had placed that bid", announced(winner)),
+            AuctionAnomaly::Phantom(winner) => {
+                format!("{}, but no client had placed that bid", describe_announcement(winner))
+            }
             AuctionAnomaly::TwoWinners([first, (second, amount)]) => format!(
                 "{}. Announcement {} named the bid of {amount} instead. An item must have only one winner",
-                announced(first),
+                describe_announcement(first),
                 context.op(*second)
             ),
             AuctionAnomaly::Outbid { bid: (bid, amount), winner } => format!(
                 "Bid {} offered {amount} and was acknowledged before any announcement started. {}, although that bid is \
                  lower",
                 context.op(*bid),
-                announced(winner)
+                describe_announcement(winner)
             ),
         }
     }

@@ -1,12 +1,12 @@
 //! Anomalies of locks, fencing tokens and leaders.
 
-use super::context::node;
+use super::context::format_node;
 use super::order::{counterexample, precedes};
 use super::{Anomaly, Context, Title};
 use crate::{Evidence, Operation, Outcome, Value};
 
 /// An operation and the fencing token that it carried or received.
-pub(crate) type Token = (u64, i64);
+pub(crate) type IndexedToken = (u64, i64);
 
 #[derive(Debug)]
 pub(crate) enum LockAnomaly {
@@ -17,51 +17,60 @@ pub(crate) enum LockAnomaly {
     /// `acquire` was rejected after the last holder's `release` had succeeded.
     StillHeld { holder: u64, release: u64, acquire: u64 },
     /// The guarded resource treated `stale` as the newest token after it had seen `newest`.
-    StaleToken { newest: Token, stale: Token },
+    StaleToken { newest: IndexedToken, stale: IndexedToken },
     /// The `second` acquire received a token that is not greater than the token of the `first`.
-    TokenReused { first: Token, second: Token },
+    TokenReused { first: IndexedToken, second: IndexedToken },
     /// A write was rejected although its token was at least `newest`.
-    WronglyRejected { write: Token, newest: i64 },
+    WronglyRejected { write: IndexedToken, newest: i64 },
 }
 
 /// Returns the anomaly that a linearizability counterexample of a lock with owners shows, if it is a known kind.
 pub(crate) fn classify(operations: &[Operation<'_>], evidence: &Evidence) -> Option<LockAnomaly> {
-    let all = counterexample(operations, evidence);
-    let culprit = all.iter().find(|operation| Some(operation.index()) == evidence.culprit)?;
+    let involved_ops = counterexample(operations, evidence);
+    let culprit = involved_ops.iter().find(|operation| Some(operation.index()) == evidence.culprit)?;
     let result = |operation: &Operation<'_>| match operation.outcome() {
         Outcome::Ok(result) => Some((result.as_refused().is_none(), result.as_int())),
         Outcome::Fail | Outcome::Info => None,
     };
     let is_rejected = |operation: &Operation<'_>| matches!(result(operation), Some((false, _)));
-    let others = |f: &'static str| {
-        all.iter().filter(move |other| other.f() == f && other.index() != culprit.index() && !is_rejected(other))
+    let other_ops_named = |op_name: &'static str| {
+        involved_ops
+            .iter()
+            .filter(move |other| other.f() == op_name && other.index() != culprit.index() && !is_rejected(other))
     };
     let release_of = |acquire: &Operation<'_>| {
-        others("release").find(|release| release.process() == acquire.process() && release.index() > acquire.index())
+        other_ops_named("release")
+            .find(|release| release.process() == acquire.process() && release.index() > acquire.index())
     };
     let is_held = |acquire: &&Operation<'_>| {
-        let is_kept = release_of(acquire).is_none_or(|release| precedes(culprit, release));
-        result(acquire).is_some() && acquire.completed_at < culprit.completed_at && is_kept
+        let is_unreleased = release_of(acquire).is_none_or(|release| precedes(culprit, release));
+        result(acquire).is_some() && acquire.completed_at < culprit.completed_at && is_unreleased
     };
     let index = culprit.index();
     match (culprit.f(), result(culprit)?) {
-        ("acquire", (true, token)) => match others("acquire").find(is_held) {
+        ("acquire", (true, token)) => match other_ops_named("acquire").find(is_held) {
             Some(holder) => Some(LockAnomaly::TwoHolders([holder.index(), index])),
-            None => {
-                others("acquire").filter(|earlier| earlier.completed_at < culprit.completed_at).find_map(|earlier| {
+            None => other_ops_named("acquire").filter(|earlier| earlier.completed_at < culprit.completed_at).find_map(
+                |earlier| {
                     let (first, second) = ((earlier.index(), result(earlier)?.1?), (index, token?));
                     (first.1 >= second.1).then_some(LockAnomaly::TokenReused { first, second })
-                })
-            }
+                },
+            ),
         },
         ("acquire", (false, _)) => {
-            let released = |acquire| release_of(acquire).filter(|release| precedes(release, culprit));
-            let holder =
-                others("acquire").next_back().filter(|_| others("acquire").all(|it| released(it).is_some()))?;
-            Some(LockAnomaly::StillHeld { holder: holder.index(), release: released(holder)?.index(), acquire: index })
+            let earlier_release_of = |acquire| release_of(acquire).filter(|release| precedes(release, culprit));
+            let holder = other_ops_named("acquire").next_back().filter(|_| {
+                other_ops_named("acquire").all(|earlier_acquire| earlier_release_of(earlier_acquire).is_some())
+            })?;
+            Some(LockAnomaly::StillHeld {
+                holder: holder.index(),
+                release: earlier_release_of(holder)?.index(),
+                acquire: index,
+            })
         }
         ("release", (false, _)) => {
-            let acquire = others("acquire").filter(is_held).find(|acquire| acquire.process() == culprit.process())?;
+            let acquire =
+                other_ops_named("acquire").filter(is_held).find(|acquire| acquire.process() == culprit.process())?;
             Some(LockAnomaly::Forgotten { acquire: acquire.index(), release: index })
         }
         _ => None,
@@ -83,7 +92,7 @@ impl Anomaly for LockAnomaly {
     }
 
     fn describe(&self, key: &str, context: &Context<'_>) -> String {
-        let (lock, op) = (context.object("lock", key), |index: &u64| context.op(*index));
+        let (lock, op) = (context.format_object("lock", key), |index: &u64| context.op(*index));
         match self {
             LockAnomaly::TwoHolders([first, second]) => format!(
                 "Acquire {} obtained {lock}. Acquire {} obtained the same lock before the first holder had released it",
@@ -95,7 +104,7 @@ impl Anomaly for LockAnomaly {
                  if the client did not hold the lock",
                 op(acquire),
                 op(release),
-                context.later(*acquire, *release)
+                context.format_delay(*acquire, *release)
             ),
             LockAnomaly::StillHeld { holder, release, acquire } => format!(
                 "Acquire {} obtained {lock}, and release {} freed it. Acquire {} started {} but was rejected, although \
@@ -103,14 +112,14 @@ impl Anomaly for LockAnomaly {
                 op(holder),
                 op(release),
                 op(acquire),
-                context.later(*release, *acquire)
+                context.format_delay(*release, *acquire)
             ),
             LockAnomaly::StaleToken { newest: (first, newest), stale: (second, stale) } => format!(
                 "Write {} showed that the resource guarded by {lock} had seen fencing token {newest}. Write {} started \
                  {}, but the resource treated the older token {stale} as the newest",
                 op(first),
                 op(second),
-                context.later(*first, *second)
+                context.format_delay(*first, *second)
             ),
             LockAnomaly::TokenReused { first: (first, a), second: (second, b) } => format!(
                 "Acquire {} obtained {lock} with fencing token {a}. Acquire {} obtained it with token {b}. Each new \
@@ -175,33 +184,37 @@ impl Anomaly for LeaderAnomaly {
 
     fn describe(&self, _: &str, _: &Context<'_>) -> String {
         let [first, second] = &self.runs;
-        let ran = |run: &JobRun| {
+        let describe_run = |run: &JobRun| {
             let JobRun { index, leader, token, number } = run;
-            let leader = node(leader);
+            let leader = format_node(leader);
             format!(
                 "request #{index}, {leader} ran the job with fencing token {token} and issued sequence number {number}"
             )
         };
-        let (new, old) = (node(&first.leader), node(&second.leader));
-        let leaders = match self.conflict {
+        let (new_leader, old_leader) = (format_node(&first.leader), format_node(&second.leader));
+        let leaders_sentence = match self.conflict {
             Conflict::LowerNumber => String::new(),
             _ if first.leader == second.leader => String::new(),
-            _ => format!("Two leaders ran the job: {new} and {old}. "),
+            _ => format!("Two leaders ran the job: {new_leader} and {old_leader}. "),
         };
-        let (a, b) = (first.index, second.index);
+        let (first_index, second_index) = (first.index, second.index);
         let problem = match self.conflict {
             Conflict::OlderToken => {
-                format!("#{b} started after #{a} had completed, so its older token should have been rejected")
+                format!(
+                    "#{second_index} started after #{first_index} had completed, so its older token should have been rejected"
+                )
             }
             Conflict::Overtaken => {
                 format!(
-                    "The higher number shows that #{b} ran after #{a}, so its older token should have been rejected"
+                    "The higher number shows that #{second_index} ran after #{first_index}, so its older token should have been rejected"
                 )
             }
             Conflict::SameToken => format!("Token {} must belong to only one leader", first.token),
             Conflict::SameNumber => "Each number must be issued only once".to_owned(),
-            Conflict::LowerNumber => format!("#{b} started after #{a} had completed, so its number must be higher"),
+            Conflict::LowerNumber => {
+                format!("#{second_index} started after #{first_index} had completed, so its number must be higher")
+            }
         };
-        format!("{leaders}In {}. In {}. {problem}", ran(first), ran(second))
+        format!("{leaders_sentence}In {}. In {}. {problem}", describe_run(first), describe_run(second))
     }
 }

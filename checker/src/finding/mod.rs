@@ -79,21 +79,22 @@ pub struct Finding {
 impl Finding {
     /// Creates a finding and renders the summary of its evidence.
     pub(crate) fn new(anomaly: Box<dyn Anomaly>, evidence: Evidence) -> Finding {
-        Finding::of_rendered(anomaly, evidence).rendered()
+        Finding::from_rendered_evidence(anomaly, evidence).with_rendered_summary()
     }
 
     /// Creates a finding for evidence that already has its summary.
-    pub(crate) fn of_rendered(anomaly: Box<dyn Anomaly>, evidence: Evidence) -> Finding {
+    pub(crate) fn from_rendered_evidence(anomaly: Box<dyn Anomaly>, evidence: Evidence) -> Finding {
         Finding { evidence, anomaly, final_read: None }
     }
 
     /// Notes that the model allows stale reads before the index `settled_from`.
-    pub(crate) fn stale_until(mut self, settled_from: Option<u64>) -> Finding {
-        self.final_read = self.evidence.culprit.filter(|read| settled_from.is_some_and(|from| *read >= from));
-        self.rendered()
+    pub(crate) fn allow_stale_reads_until(mut self, settled_from: Option<u64>) -> Finding {
+        self.final_read =
+            self.evidence.culprit.filter(|read| settled_from.is_some_and(|settle_index| *read >= settle_index));
+        self.with_rendered_summary()
     }
 
-    fn rendered(mut self) -> Finding {
+    fn with_rendered_summary(mut self) -> Finding {
         self.evidence.summary = self.summary();
         self
     }
@@ -132,9 +133,9 @@ impl Finding {
     }
 }
 
-/// Moves `found` to the end of `findings` and returns the evidence for the verdict.
-pub(crate) fn record(found: Vec<Finding>, findings: &mut Vec<Finding>) -> Vec<Evidence> {
-    let evidence = found.iter().map(|finding| finding.evidence.clone()).collect();
-    findings.extend(found);
+/// Moves `new_findings` to the end of `findings` and returns the evidence for the verdict.
+pub(crate) fn record(new_findings: Vec<Finding>, findings: &mut Vec<Finding>) -> Vec<Evidence> {
+    let evidence = new_findings.iter().map(|finding| finding.evidence.clone()).collect();
+    findings.extend(new_findings);
     evidence
 }

@@ -1,6 +1,6 @@
 //! A linearizability violation that matches no more specific anomaly.
 
-use super::context::{MAX_LISTED, list};
+use super::context::{MAX_LISTED, format_list};
 use super::{Anomaly, Context, Title};
 use crate::{Evidence, Operation, Outcome};
 
@@ -19,8 +19,9 @@ pub(crate) struct NoValidOrder {
 
 /// Returns the operations that `evidence` lists, or none if one is missing. `operations` must be in invocation order.
 pub(crate) fn counterexample<'h>(operations: &[Operation<'h>], evidence: &Evidence) -> Vec<Operation<'h>> {
-    let find = |index| operations.binary_search_by_key(index, Operation::index).ok().map(|at| operations[at]);
-    evidence.operations.iter().map(find).collect::<Option<_>>().unwrap_or_default()
+    let find_operation =
+        |index| operations.binary_search_by_key(index, Operation::index).ok().map(|position| operations[position]);
+    evidence.operations.iter().map(find_operation).collect::<Option<_>>().unwrap_or_default()
 }
 
 /// Returns whether `first` succeeded before `second` started.
@@ -29,18 +30,22 @@ pub(super) fn precedes(first: &Operation<'_>, second: &Operation<'_>) -> bool {
 }
 
 impl NoValidOrder {
-    /// `say` describes an operation in the model's terms. Returns `None` if the evidence has no culprit.
-    pub(crate) fn of(
+    /// `describe_op` describes an operation in the model's terms. Returns `None` if the evidence has no culprit.
+    pub(crate) fn from_evidence(
         operations: &[Operation<'_>],
         evidence: &Evidence,
-        say: &dyn Fn(&Operation<'_>) -> Option<String>,
+        describe_op: &dyn Fn(&Operation<'_>) -> Option<String>,
     ) -> Option<NoValidOrder> {
-        let all = counterexample(operations, evidence);
-        let described = |operation: &Operation<'_>| Some((operation.index(), say(operation)?));
-        let culprit = all.iter().find(|operation| Some(operation.index()) == evidence.culprit)?;
+        let involved_ops = counterexample(operations, evidence);
+        let index_and_description = |operation: &Operation<'_>| Some((operation.index(), describe_op(operation)?));
+        let culprit = involved_ops.iter().find(|operation| Some(operation.index()) == evidence.culprit)?;
         Some(NoValidOrder {
-            culprit: described(culprit)?,
-            others: all.iter().filter(|other| other.index() != culprit.index()).filter_map(described).collect(),
+            culprit: index_and_description(culprit)?,
+            others: involved_ops
+                .iter()
+                .filter(|other| other.index() != culprit.index())
+                .filter_map(index_and_description)
+                .collect(),
             allowed: if matches!(culprit.f(), "read" | "get" | "dequeue" | "pop") {
                 evidence.legal.clone()
             } else {
@@ -56,16 +61,18 @@ impl Anomaly for NoValidOrder {
     }
 
     fn describe(&self, key: &str, context: &Context<'_>) -> String {
-        let on = if key.is_empty() { String::new() } else { format!(" on {}", context.object("key", key)) };
-        let described = |(index, said): &(u64, String)| format!("{} ({said})", context.op(*index));
-        let mut sentences = vec![format!("No order of the operations{on} explains {}", described(&self.culprit))];
-        let recent = &self.others[self.others.len().saturating_sub(MAX_LISTED)..];
-        let listed = list(&recent.iter().map(described).collect::<Vec<_>>());
+        let key_phrase =
+            if key.is_empty() { String::new() } else { format!(" on {}", context.format_object("key", key)) };
+        let format_op = |(index, description): &(u64, String)| format!("{} ({description})", context.op(*index));
+        let mut sentences =
+            vec![format!("No order of the operations{key_phrase} explains {}", format_op(&self.culprit))];
+        let recent_ops = &self.others[self.others.len().saturating_sub(MAX_LISTED)..];
+        let op_list = format_list(&recent_ops.iter().map(format_op).collect::<Vec<_>>());
         sentences.push(match self.others.len() {
             0 => "That result is impossible even without any other operation".to_owned(),
-            1 => format!("The only other operation involved is {listed}"),
-            2..=MAX_LISTED => format!("The other operations involved are {listed}"),
-            count => format!("The last of the {count} other operations involved are {listed}"),
+            1 => format!("The only other operation involved is {op_list}"),
+            2..=MAX_LISTED => format!("The other operations involved are {op_list}"),
+            count => format!("The last of the {count} other operations involved are {op_list}"),
         });
         if (1..=MAX_ALLOWED).contains(&self.allowed.len()) {
             sentences.push(format!("The expected result of #{} is {}", self.culprit.0, self.allowed.join(" or ")));

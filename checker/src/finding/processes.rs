@@ -1,6 +1,6 @@
 //! Anomalies of names, groups, supervised processes, mailboxes and jobs.
 
-use super::context::{clip, indices, list, node, show, times};
+use super::context::{format_indices, format_list, format_node, format_times, format_value, truncate_text};
 use super::{Anomaly, Context, Title};
 use crate::Value;
 
@@ -34,37 +34,41 @@ impl Anomaly for NameAnomaly {
     }
 
     fn describe(&self, key: &str, context: &Context<'_>) -> String {
-        let (name, op) = (context.object("name", key), |index: &u64| context.op(*index));
+        let (name, op) = (context.format_object("name", key), |index: &u64| context.op(*index));
         match self {
             NameAnomaly::TwoHolders([a, b]) => {
-                let held = |Tenure { process, first, last }: &Tenure| {
-                    let mut seen = vec![op(first.min(last)), op(first.max(last))];
-                    seen.dedup();
-                    format!("Process {} held it in {}", show(process), list(&seen))
+                let describe_tenure = |Tenure { process, first, last }: &Tenure| {
+                    let mut observations = vec![op(first.min(last)), op(first.max(last))];
+                    observations.dedup();
+                    format!("Process {} held it in {}", format_value(process), format_list(&observations))
                 };
                 format!(
                     "Two processes held {name} at the same time. {}. {}. A process never regains a name, so they cannot \
                      have taken turns",
-                    held(a),
-                    held(b)
+                    describe_tenure(a),
+                    describe_tenure(b)
                 )
             }
-            NameAnomaly::DeadHolder { process, node, seen, read } => format!(
+            NameAnomaly::DeadHolder { process, node, seen: observations, read } => format!(
                 "Operation {} showed that process {} held {name}. The process then died when {node} was stopped. \
                  Operation {} started after that but still returned the dead process",
-                op(seen),
-                show(process),
+                op(observations),
+                format_value(process),
                 op(read)
             ),
-            NameAnomaly::Lost { process, seen, later, found } => format!(
+            NameAnomaly::Lost { process, seen: observations, later, found } => format!(
                 "Operation {} showed that process {} held {name}. Operation {} started {} but {}, although the node of \
                  {} had not been stopped",
-                op(seen),
-                show(process),
+                op(observations),
+                format_value(process),
                 op(later),
-                context.later(*seen, *later),
-                if found.is_nil() { "found no holder".to_owned() } else { format!("returned process {}", show(found)) },
-                show(process)
+                context.format_delay(*observations, *later),
+                if found.is_nil() {
+                    "found no holder".to_owned()
+                } else {
+                    format!("returned process {}", format_value(found))
+                },
+                format_value(process)
             ),
         }
     }
@@ -106,8 +110,8 @@ impl Anomaly for MemberAnomaly {
     }
 
     fn describe(&self, key: &str, context: &Context<'_>) -> String {
-        let (member, group) = (show(&self.member), context.object("group", key));
-        let joined = |join: &u64| format!("Member {member} joined {group} in {}", context.op(*join));
+        let (member, group) = (format_value(&self.member), context.format_object("group", key));
+        let describe_join = |join: &u64| format!("Member {member} joined {group} in {}", context.op(*join));
         let read = format!("Read {} started after the settle time", context.op(self.read));
         match &self.problem {
             MemberProblem::NeverJoined { attempts } if attempts.is_empty() => {
@@ -115,26 +119,27 @@ impl Anomaly for MemberAnomaly {
             }
             MemberProblem::NeverJoined { attempts } => format!(
                 "{read} and listed {member} in {group}, but no request for that member ({}) was a successful join",
-                indices(attempts)
+                format_indices(attempts)
             ),
             MemberProblem::Missing { join, leave } => format!(
                 "{}. {}, and its node was not stopped. {read} but did not list it",
-                joined(join),
+                describe_join(join),
                 leave.map_or_else(|| "It never left".to_owned(), |leave| format!("Its leave #{leave} had no effect"))
             ),
             MemberProblem::Left { join, leave } => {
-                format!("{} and left in {}. {read} but still listed it", joined(join), context.op(*leave))
+                format!("{} and left in {}. {read} but still listed it", describe_join(join), context.op(*leave))
             }
             MemberProblem::Died { join, node } => {
-                format!("{}. The member died when {node} was stopped. {read} but still listed it", joined(join))
+                format!("{}. The member died when {node} was stopped. {read} but still listed it", describe_join(join))
             }
             MemberProblem::Disputed { other, is_in_other } => {
-                let (with, without) = if *is_in_other { (*other, self.read) } else { (self.read, *other) };
+                let (read_with_member, read_without_member) =
+                    if *is_in_other { (*other, self.read) } else { (self.read, *other) };
                 format!(
                     "Read {} listed {member} in {group}, but read {} did not. Both started after the settle time, when \
                      all nodes must agree",
-                    context.op(with),
-                    context.op(without)
+                    context.op(read_with_member),
+                    context.op(read_without_member)
                 )
             }
         }
@@ -164,10 +169,10 @@ impl Anomaly for PlacementAnomaly {
     }
 
     fn describe(&self, key: &str, context: &Context<'_>) -> String {
-        let process = context.object("process", key);
-        let on = |nodes: &[Value]| match nodes {
+        let process = context.format_object("process", key);
+        let format_nodes = |nodes: &[Value]| match nodes {
             [] => "no node".to_owned(),
-            _ => list(&nodes.iter().map(node).collect::<Vec<_>>()),
+            _ => format_list(&nodes.iter().map(format_node).collect::<Vec<_>>()),
         };
         match self {
             PlacementAnomaly::NotRunning { start, lookup } => format!(
@@ -178,15 +183,15 @@ impl Anomaly for PlacementAnomaly {
             PlacementAnomaly::RunsTwice { lookup, nodes } => format!(
                 "After the settle time, lookup {} found {process} running on {}. It must run on only one node by then",
                 context.op(*lookup),
-                on(nodes)
+                format_nodes(nodes)
             ),
             PlacementAnomaly::Disputed([(first, a), (second, b)]) => format!(
                 "Lookup {} found {process} on {}, but lookup {} found it on {}. Both started after the settle time, when \
                  all nodes must agree",
                 context.op(*first),
-                on(a),
+                format_nodes(a),
                 context.op(*second),
-                on(b)
+                format_nodes(b)
             ),
         }
     }
@@ -218,10 +223,10 @@ impl Anomaly for MailboxAnomaly {
             MailboxAnomaly::Phantom { read, sender, message } => format!(
                 "Read #{read} found {} from {sender} in the mailbox of {owner}, but {sender} had not sent that message \
                  to {owner}",
-                show(message)
+                format_value(message)
             ),
             MailboxAnomaly::Reordered { read, sender, sends: [(first, a), (second, b)] } => {
-                let (a, b) = (show(a), show(b));
+                let (a, b) = (format_value(a), format_value(b));
                 format!(
                     "Node {sender} sent {a} to {owner} (#{first}). After that send was acknowledged, {sender} sent {b} \
                      (#{second}). Read #{read} found {b} before {a} in the mailbox of {owner}"
@@ -256,7 +261,7 @@ impl Anomaly for WordCountAnomaly {
     }
 
     fn describe(&self, key: &str, context: &Context<'_>) -> String {
-        let (job, op) = (context.object("job", key), |index: &u64| context.op(*index));
+        let (job, op) = (context.format_object("job", key), |index: &u64| context.op(*index));
         match self {
             WordCountAnomaly::Phantom { read } => {
                 format!("Read {} returned word counts for {job}, which no client had submitted successfully", op(read))
@@ -269,14 +274,14 @@ impl Anomaly for WordCountAnomaly {
                     |seen| format!(", and read #{seen} returned it")
                 ),
                 op(read),
-                context.later(seen.unwrap_or(*submit), *read)
+                context.format_delay(seen.unwrap_or(*submit), *read)
             ),
             WordCountAnomaly::Miscounted { submit, read, word, expected, counted } => format!(
                 "Request {} submitted {job}, whose text contains the word {} {}. Read {} returned a count of {counted} \
                  for that word",
                 op(submit),
-                clip(format!("{word:?}")),
-                times(*expected),
+                truncate_text(format!("{word:?}")),
+                format_times(*expected),
                 op(read)
             ),
         }

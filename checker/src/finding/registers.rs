@@ -4,7 +4,7 @@ mod roles;
 
 pub(crate) use roles::classify;
 
-use super::context::{list, show};
+use super::context::{format_list, format_value};
 use super::{Anomaly, Context, Title};
 use crate::Value;
 use crate::models::register::{RegisterOp, RegisterRet};
@@ -40,7 +40,7 @@ pub(crate) enum RegisterAnomaly {
 #[derive(Debug)]
 pub(crate) struct Version {
     write: Access,
-    seen: Option<Access>,
+    observed_by: Option<Access>,
 }
 
 impl Access {
@@ -49,20 +49,20 @@ impl Access {
     }
 
     /// Returns the value that the operation stored, or may have stored.
-    fn wrote(&self) -> Option<&Value> {
-        self.op.writes().filter(|_| !self.is_rejected())
+    fn written_value(&self) -> Option<&Value> {
+        self.op.written_value().filter(|_| !self.is_rejected())
     }
 
     /// Returns the value that the register held according to the response.
-    fn observed(&self) -> Option<&Value> {
+    fn observed_value(&self) -> Option<&Value> {
         let ret = self.ret.as_ref()?;
         // A create also succeeds if the register already holds its value.
         let is_ambiguous = matches!((&self.op, ret), (RegisterOp::Create(_), RegisterRet::Done));
-        self.op.observes(Some(ret)).filter(|_| !is_ambiguous)
+        self.op.observed_value(Some(ret)).filter(|_| !is_ambiguous)
     }
 
     /// Returns `Write #4 at n1`.
-    fn subject(&self, context: &Context<'_>) -> String {
+    fn format_subject(&self, context: &Context<'_>) -> String {
         let name = match self.op {
             RegisterOp::Read => "Read",
             RegisterOp::Delete | RegisterOp::Write(Value::Nil) => "Delete",
@@ -75,8 +75,8 @@ impl Access {
     }
 
     /// Returns `set key "k" to 1 and was acknowledged`.
-    fn effect(&self, object: &str) -> String {
-        match (self.op.writes().filter(|value| !value.is_nil()).map(show), self.ret.is_some()) {
+    fn describe_effect(&self, object: &str) -> String {
+        match (self.op.written_value().filter(|value| !value.is_nil()).map(format_value), self.ret.is_some()) {
             (Some(value), true) => format!("set {object} to {value} and was acknowledged"),
             (Some(value), false) => format!("tried to set {object} to {value}, with an unknown outcome"),
             (None, true) => format!("removed {object} and was acknowledged"),
@@ -85,8 +85,11 @@ impl Access {
     }
 
     /// Returns `returned 1`. `adjective` goes before the value, as in `returned the old value 1`.
-    fn observation(&self, adjective: &str) -> String {
-        let value = self.observed().filter(|value| !value.is_nil()).map(|value| format!("{adjective}{}", show(value)));
+    fn describe_observation(&self, adjective: &str) -> String {
+        let value = self
+            .observed_value()
+            .filter(|value| !value.is_nil())
+            .map(|value| format!("{adjective}{}", format_value(value)));
         match (&self.op, self.is_rejected(), value) {
             (RegisterOp::Read, _, Some(value)) => format!("returned {value}"),
             (RegisterOp::Read, _, None) => "found no value".to_owned(),
@@ -108,16 +111,16 @@ impl Anomaly for RegisterAnomaly {
 
     fn title(&self, context: &Context<'_>) -> Title {
         match self {
-            RegisterAnomaly::Stale { read, .. } if read.wrote().is_some() => {
+            RegisterAnomaly::Stale { read, .. } if read.written_value().is_some() => {
                 Title::new("Lost update", "accepted an update based on an outdated value")
             }
-            RegisterAnomaly::Stale { new: Version { seen: Some(_), .. }, .. } => {
+            RegisterAnomaly::Stale { new: Version { observed_by: Some(_), .. }, .. } => {
                 Title::new("Stale read", "went back to an old value after returning a newer value")
             }
-            RegisterAnomaly::Stale { new, .. } if new.write.wrote() == Some(&Value::Nil) => {
+            RegisterAnomaly::Stale { new, .. } if new.write.written_value() == Some(&Value::Nil) => {
                 Title::new("Stale read", "returned a value that had been deleted")
             }
-            RegisterAnomaly::Stale { read, .. } if read.observed() == Some(&Value::Nil) => {
+            RegisterAnomaly::Stale { read, .. } if read.observed_value() == Some(&Value::Nil) => {
                 Title::new("Stale read", "found no value after an acknowledged write")
             }
             RegisterAnomaly::Stale { .. } => Title::new("Stale read", "returned a value that had been overwritten"),
@@ -143,9 +146,9 @@ impl Anomaly for RegisterAnomaly {
     }
 
     fn describe(&self, key: &str, context: &Context<'_>) -> String {
-        let object = context.object(if key.is_empty() { "register" } else { "key" }, key);
-        let subject = |access: &Access| access.subject(context);
-        let value = |write: &Access| write.op.writes().map_or_else(String::new, show);
+        let object = context.format_object(if key.is_empty() { "register" } else { "key" }, key);
+        let subject = |access: &Access| access.format_subject(context);
+        let format_written_value = |write: &Access| write.op.written_value().map_or_else(String::new, format_value);
         match self {
             RegisterAnomaly::Stale { old, new, after, read } => {
                 describe_stale(old.as_ref(), new, *after, read, &object, context)
@@ -153,18 +156,18 @@ impl Anomaly for RegisterAnomaly {
             RegisterAnomaly::ReadsDisagree { writes: [a, b], reads: [first, second] } => format!(
                 "Two concurrent writes set {object} to {} ({}) and to {} ({}). Both were acknowledged before the \
                  following reads started. {} {}. {} {}. Either write may win, but both reads must see the same winner",
-                value(a),
+                format_written_value(a),
                 context.op(a.index),
-                value(b),
+                format_written_value(b),
                 context.op(b.index),
                 subject(first),
-                first.observation(""),
+                first.describe_observation(""),
                 subject(second),
-                second.observation(""),
+                second.describe_observation(""),
             ),
             RegisterAnomaly::DoubleClaim([a, b]) => format!(
                 "{}. {}. {}. One of the two claims should have been rejected",
-                if a.seen.is_none() && b.seen.is_none() {
+                if a.observed_by.is_none() && b.observed_by.is_none() {
                     format!("Two clients both won {object}")
                 } else {
                     format!("Two claims of {object} both took effect")
@@ -176,7 +179,7 @@ impl Anomaly for RegisterAnomaly {
                 "{}. Two compare-and-sets both expected that value. {}. {}. One of the two should have been \
                  rejected, because the other had already changed the value",
                 match write {
-                    Some(write) => format!("{} {}", subject(write), write.effect(&object)),
+                    Some(write) => format!("{} {}", subject(write), write.describe_effect(&object)),
                     None => format!("At first, {object} had its initial value"),
                 },
                 a.describe("it", context),
@@ -187,30 +190,32 @@ impl Anomaly for RegisterAnomaly {
                  compare-and-set {}. Either #{} should have made a compare-and-set fail, or it should have replaced \
                  the result",
                 subject(base),
-                base.effect(&object),
+                base.describe_effect(&object),
                 subject(write),
-                write.effect("it"),
+                write.describe_effect("it"),
                 subject(read),
-                context.later(write.index, read.index),
-                read.observation(""),
+                context.format_delay(write.index, read.index),
+                read.describe_observation(""),
                 base.index,
-                list(&chain.iter().map(|cas| context.op(cas.index)).collect::<Vec<_>>()),
+                format_list(&chain.iter().map(|cas| context.op(cas.index)).collect::<Vec<_>>()),
                 write.index,
             ),
             RegisterAnomaly::NeverWritten { read, denied } => {
-                let seen = format!("{} {} for {object}", subject(read), read.observation(""));
+                let read_sentence = format!("{} {} for {object}", subject(read), read.describe_observation(""));
                 match denied {
-                    None => format!("{seen}. No successful or pending write had stored that value"),
+                    None => format!("{read_sentence}. No successful or pending write had stored that value"),
                     Some(write) if write.index == read.index => {
-                        format!("{seen}. That is its own new value, so the operation took effect despite the rejection")
+                        format!(
+                            "{read_sentence}. That is its own new value, so the operation took effect despite the rejection"
+                        )
                     }
                     Some(write) => format!(
                         "{} tried to set {object} to {} and {}, so it should have had no effect. {} {} anyway",
                         subject(write),
-                        value(write),
+                        format_written_value(write),
                         if write.is_rejected() { "was rejected" } else { "failed" },
                         subject(read),
-                        read.observation(""),
+                        read.describe_observation(""),
                     ),
                 }
             }
@@ -220,12 +225,12 @@ impl Anomaly for RegisterAnomaly {
 
 impl Version {
     fn describe(&self, object: &str, context: &Context<'_>) -> String {
-        let write = format!("{} {}", self.write.subject(context), self.write.effect(object));
-        match &self.seen {
+        let write = format!("{} {}", self.write.format_subject(context), self.write.describe_effect(object));
+        match &self.observed_by {
             Some(seen) => format!(
                 "{write}. {} {}, so #{} took effect",
-                seen.subject(context),
-                seen.observation(""),
+                seen.format_subject(context),
+                seen.describe_observation(""),
                 self.write.index
             ),
             None => write,
@@ -242,16 +247,25 @@ fn describe_stale(
     context: &Context<'_>,
 ) -> String {
     let mut sentences: Vec<String> = old.iter().map(|old| old.describe(object, context)).collect();
-    let (writer, effect) = (new.write.subject(context), new.write.effect(if old.is_some() { "it" } else { object }));
-    match &new.seen {
+    let (writer, effect) =
+        (new.write.format_subject(context), new.write.describe_effect(if old.is_some() { "it" } else { object }));
+    match &new.observed_by {
         None => sentences.push(format!("{writer}{} {effect}", if old.is_some() { " then" } else { "" })),
         Some(seen) => {
             let after = after.map_or_else(String::new, |old| format!(" started after #{old} had completed and"));
             sentences.push(format!("{writer} {effect}"));
-            sentences.push(format!("{}{after} {}", seen.subject(context), seen.observation("the new value ")));
+            sentences.push(format!(
+                "{}{after} {}",
+                seen.format_subject(context),
+                seen.describe_observation("the new value ")
+            ));
         }
     }
-    let later = context.later(new.seen.as_ref().unwrap_or(&new.write).index, read.index);
-    sentences.push(format!("{} started {later} but {}", read.subject(context), read.observation("the old value ")));
+    let delay = context.format_delay(new.observed_by.as_ref().unwrap_or(&new.write).index, read.index);
+    sentences.push(format!(
+        "{} started {delay} but {}",
+        read.format_subject(context),
+        read.describe_observation("the old value ")
+    ));
     sentences.join(". ")
 }

@@ -1,6 +1,6 @@
 //! Anomalies of eventually consistent registers.
 
-use super::context::show;
+use super::context::format_value;
 use super::{Anomaly, Context, Title};
 use crate::Value;
 
@@ -18,12 +18,12 @@ pub(crate) enum ReplicaAnomaly {
     WronglyRejected { write: u64, current: Value },
 }
 
-fn or_nothing(value: &Value) -> String {
-    if value.is_nil() { "no value".to_owned() } else { show(value) }
+fn format_nullable_value(value: &Value) -> String {
+    if value.is_nil() { "no value".to_owned() } else { format_value(value) }
 }
 
-fn effect(object: &str, value: &Value) -> String {
-    if value.is_nil() { format!("deleted {object}") } else { format!("set {object} to {}", show(value)) }
+fn describe_effect(object: &str, value: &Value) -> String {
+    if value.is_nil() { format!("deleted {object}") } else { format!("set {object} to {}", format_value(value)) }
 }
 
 impl Anomaly for ReplicaAnomaly {
@@ -47,44 +47,44 @@ impl Anomaly for ReplicaAnomaly {
     }
 
     fn describe(&self, key: &str, context: &Context<'_>) -> String {
-        let object = context.object(if key.is_empty() { "register" } else { "key" }, key);
+        let object = context.format_object(if key.is_empty() { "register" } else { "key" }, key);
         let op = |index: &u64| context.op(*index);
         match self {
             ReplicaAnomaly::Diverged([(first, a), (second, b)]) => format!(
                 "Read {} returned {} for {object}, but read {} returned {}. Both started after the settle time, when \
                  all nodes must agree",
                 op(first),
-                or_nothing(a),
+                format_nullable_value(a),
                 op(second),
-                or_nothing(b)
+                format_nullable_value(b)
             ),
             ReplicaAnomaly::Lost { write: (write, value), read: (read, seen) } => format!(
                 "Write {} {} and was acknowledged, and no later operation removed that value. Read {} started after the \
                  settle time but returned {}",
                 op(write),
-                effect(&object, value),
+                describe_effect(&object, value),
                 op(read),
-                or_nothing(seen)
+                format_nullable_value(seen)
             ),
             ReplicaAnomaly::Overwritten { old: (old, value), new: (new, newer), read } => format!(
                 "Operation {} {}. Operation #{new} then {} on the same node, and both were acknowledged. Read {} \
                  started after the settle time but returned the old value {}",
                 op(old),
-                effect(&object, value),
-                effect("it", newer),
+                describe_effect(&object, value),
+                describe_effect("it", newer),
                 op(read),
-                show(value)
+                format_value(value)
             ),
             ReplicaAnomaly::NeverWritten { read, value } => format!(
                 "Operation {} returned {} for {object}. No successful or pending write had stored that value",
                 op(read),
-                show(value)
+                format_value(value)
             ),
             ReplicaAnomaly::WronglyRejected { write, current } => format!(
                 "Operation {} on {object} was rejected, and the response reported {}. That is the state that the \
                  operation expected, so it should have succeeded",
                 op(write),
-                or_nothing(current)
+                format_nullable_value(current)
             ),
         }
     }

@@ -1,7 +1,7 @@
 //! The description of each kind of anomaly, on the smallest history that shows it.
 
 use super::Context;
-use crate::history::drawing::draw;
+use crate::history::notation::parse_history;
 use crate::objects::total_queue::TotalQueue;
 use crate::objects::{counter::Counter, leader::Leader, pn_counter::PnCounter, set_full::SetFull};
 use crate::registers::timeline::Timeline;
@@ -9,8 +9,8 @@ use crate::txn::ListAppend;
 use crate::{Checker, Linearizable, Verdict, linearizable, models};
 
 /// Returns the name and description of the first finding. Events are separated by semicolons and are 1 ms apart.
-fn described(checker: &dyn Checker, events: &str) -> (&'static str, String) {
-    let history = draw(&events.replace(';', "\n"));
+fn describe_first_finding(checker: &dyn Checker, events: &str) -> (&'static str, String) {
+    let history = parse_history(&events.replace(';', "\n"));
     let mut findings = Vec::new();
     let verdict = checker.check_with_findings(&history, &mut findings);
     assert_eq!(verdict, checker.check(&history));
@@ -20,18 +20,19 @@ fn described(checker: &dyn Checker, events: &str) -> (&'static str, String) {
     (findings[0].title(&context).name, findings[0].describe(&context))
 }
 
-fn register(events: &str) -> (&'static str, String) {
-    described(&linearizable::register(), events)
+fn describe_register_finding(events: &str) -> (&'static str, String) {
+    describe_first_finding(&linearizable::register(), events)
 }
 
 const TWO_WRITES: &str = "0@n1 invoke write x=1; 0@n1 ok write x=1; 0@n2 invoke write x=2; 0@n2 ok write x=2";
 
 #[test]
 fn a_stale_read_names_both_writes() {
-    let (name, text) = register(&format!("{TWO_WRITES}; 1@n3 invoke read x=nil; 1@n3 ok read x=1"));
+    let (name, description) =
+        describe_register_finding(&format!("{TWO_WRITES}; 1@n3 invoke read x=nil; 1@n3 ok read x=1"));
     assert_eq!(name, "Stale read");
     assert_eq!(
-        text,
+        description,
         "Write #0 at n1 set key \"x\" to 1 and was acknowledged. Write #2 at n2 then set it to 2 and was acknowledged. \
          Read #4 at n3 started 1 ms later but returned the old value 1"
     );
@@ -39,136 +40,165 @@ fn a_stale_read_names_both_writes() {
 
 #[test]
 fn concurrent_writes_are_not_called_old_and_new() {
-    let (name, text) = register(
+    let (name, description) = describe_register_finding(
         "0 invoke write x=1; 1 invoke write x=2; 0 ok write x=1; 1 ok write x=2; \
          0 invoke read x=nil; 0 ok read x=2; 0 invoke read x=nil; 0 ok read x=1",
     );
     assert_eq!(name, "Inconsistent reads");
-    assert!(text.starts_with("Two concurrent writes set key \"x\" to 1 (#0) and to 2 (#1)"), "{text}");
-    assert!(text.contains("Read #4 returned 2. Read #6 returned 1"), "{text}");
+    assert!(description.starts_with("Two concurrent writes set key \"x\" to 1 (#0) and to 2 (#1)"), "{description}");
+    assert!(description.contains("Read #4 returned 2. Read #6 returned 1"), "{description}");
 }
 
 #[test]
 fn a_write_with_an_unknown_outcome_is_not_called_acknowledged() {
-    let (_, text) = register(
+    let (_, description) = describe_register_finding(
         "0 invoke write x=1; 0 ok write x=1; 0 invoke write x=2; 0 info write x=2; \
          1 invoke read x=nil; 1 ok read x=2; 1 invoke read x=nil; 1 ok read x=1",
     );
-    assert!(text.contains("Write #2 tried to set it to 2, with an unknown outcome"), "{text}");
-    assert!(text.contains("Read #4 started after #0 had completed and returned the new value 2"), "{text}");
+    assert!(description.contains("Write #2 tried to set it to 2, with an unknown outcome"), "{description}");
+    assert!(
+        description.contains("Read #4 started after #0 had completed and returned the new value 2"),
+        "{description}"
+    );
 }
 
 #[test]
 fn a_read_of_a_deleted_value_names_the_delete() {
-    let (_, text) = register(
+    let (_, description) = describe_register_finding(
         "0 invoke write x=1; 0 ok write x=1; 0 invoke delete x=nil; 0 ok delete x=nil; 1 invoke read x=nil; 1 ok read x=1",
     );
-    assert!(text.contains("Delete #2 then removed it and was acknowledged. Read #4"), "{text}");
+    assert!(description.contains("Delete #2 then removed it and was acknowledged. Read #4"), "{description}");
 }
 
 #[test]
 fn claims_with_a_delete_between_them_are_not_a_double_claim() {
     let claims = "0 invoke claim x=1; 0 ok claim x=1; 0 invoke delete x=nil; 0 ok delete x=nil; \
                   0 invoke claim x=2; 0 ok claim x=2; 0 invoke claim x=3; 0 ok claim x=3";
-    let (name, text) = register(claims);
+    let (name, description) = describe_register_finding(claims);
     assert_eq!(name, "Double claim");
-    assert!(text.contains("Claim #4") && text.contains("Claim #6") && !text.contains("#0"), "{text}");
+    assert!(
+        description.contains("Claim #4") && description.contains("Claim #6") && !description.contains("#0"),
+        "{description}"
+    );
 }
 
 #[test]
 fn two_compare_and_sets_from_one_value_are_a_lost_update() {
-    let (name, text) = register(
+    let (name, description) = describe_register_finding(
         "0 invoke write x=1; 0 ok write x=1; 0 invoke cas x=[1 2]; 1 invoke cas x=[1 3]; 0 ok cas x=[1 2]; 1 ok cas x=[1 3]",
     );
     assert_eq!(name, "Lost update");
-    assert!(["Write #0", "Compare-and-set #2", "Compare-and-set #3"].iter().all(|it| text.contains(it)), "{text}");
+    assert!(
+        ["Write #0", "Compare-and-set #2", "Compare-and-set #3"].iter().all(|fragment| description.contains(fragment)),
+        "{description}"
+    );
 }
 
 #[test]
 fn a_compare_and_set_that_overwrites_a_concurrent_write_is_a_lost_update() {
-    let (name, text) = register(
+    let (name, description) = describe_register_finding(
         "0 invoke write x=1; 0 ok write x=1; 0 invoke cas x=[1 2]; 1 invoke write x=3; 0 ok cas x=[1 2]; \
          1 ok write x=3; 0 invoke read x=nil; 0 ok read x=2",
     );
     assert_eq!(name, "Lost update");
-    assert!(["Write #0", "compare-and-set #2", "Write #3", "Read #6"].iter().all(|it| text.contains(it)), "{text}");
+    assert!(
+        ["Write #0", "compare-and-set #2", "Write #3", "Read #6"].iter().all(|fragment| description.contains(fragment)),
+        "{description}"
+    );
 }
 
 #[test]
 fn a_failed_write_that_took_effect_is_named() {
     let read = "1 invoke read x=nil; 1 ok read x=1";
-    let (name, text) = register(&format!("0 invoke write x=1; 0 fail write x=1; {read}"));
+    let (name, description) = describe_register_finding(&format!("0 invoke write x=1; 0 fail write x=1; {read}"));
     assert_eq!(name, "Aborted read");
-    assert!(text.starts_with("Write #0 tried to set key \"x\" to 1 and failed"), "{text}");
-    assert_eq!(register(read).0, "Unexpected value");
+    assert!(description.starts_with("Write #0 tried to set key \"x\" to 1 and failed"), "{description}");
+    assert_eq!(describe_register_finding(read).0, "Unexpected value");
 }
 
 #[test]
-fn a_model_that_allows_stale_reads_says_why_this_read_counts() {
+fn explains_why_a_final_read_must_not_be_stale() {
     let events = format!("{TWO_WRITES}; 1 invoke read x=nil; 1 ok read x=1");
-    let (_, text) = described(&Timeline { settled_from: 4 }, &events);
-    assert!(text.ends_with("#4 was a final read after the settle time"), "{text}");
+    let (_, description) = describe_first_finding(&Timeline { settled_from: 4 }, &events);
+    assert!(description.ends_with("#4 was a final read after the settle time"), "{description}");
 }
 
 #[test]
 fn a_lock_with_two_holders_names_both_acquires() {
     let lock = Linearizable::new(models::fenced_mutex::FencedMutexSpec);
-    let (name, text) = described(&lock, "0 invoke acquire; 0 ok acquire 1; 1 invoke acquire; 1 ok acquire 2");
+    let (name, description) =
+        describe_first_finding(&lock, "0 invoke acquire; 0 ok acquire 1; 1 invoke acquire; 1 ok acquire 2");
     assert_eq!(name, "Two lock holders");
-    assert!(text.starts_with("Acquire #0 obtained the lock. Acquire #2 obtained the same lock"), "{text}");
+    assert!(
+        description.starts_with("Acquire #0 obtained the lock. Acquire #2 obtained the same lock"),
+        "{description}"
+    );
 }
 
 #[test]
 fn two_leaders_are_reported_only_for_different_nodes() {
-    let acts = |second| format!("0 invoke act; 0 ok act [2 1 n1]; 0 invoke act; 0 ok act [1 2 {second}]");
-    let (name, text) = described(&Leader, &acts("n2"));
+    let events_with_second_leader =
+        |second_leader| format!("0 invoke act; 0 ok act [2 1 n1]; 0 invoke act; 0 ok act [1 2 {second_leader}]");
+    let (name, description) = describe_first_finding(&Leader, &events_with_second_leader("n2"));
     assert_eq!(name, "Two leaders");
-    assert!(text.starts_with("Two leaders ran the job: n1 and n2"), "{text}");
-    assert_eq!(described(&Leader, &acts("n1")).0, "Stale fencing token");
+    assert!(description.starts_with("Two leaders ran the job: n1 and n2"), "{description}");
+    assert_eq!(describe_first_finding(&Leader, &events_with_second_leader("n1")).0, "Stale fencing token");
 }
 
 #[test]
 fn an_element_that_was_only_read_is_not_called_acknowledged() {
     let events = "0 invoke add 7; 0 info add 7; 1 invoke read; 1 ok read [7]; 1 invoke read; 1 ok read []";
-    let (_, text) = described(&SetFull::default(), events);
-    assert!(text.starts_with("Write #0 tried to add element 7, and #2 showed that it was stored"), "{text}");
+    let (_, description) = describe_first_finding(&SetFull::default(), events);
+    assert!(
+        description.starts_with("Write #0 tried to add element 7, and #2 showed that it was stored"),
+        "{description}"
+    );
 }
 
 #[test]
-fn a_counter_states_its_bound() {
-    let (name, text) = described(&Counter::default(), "0 invoke add 1; 0 ok add 1; 1 invoke read; 1 ok read 2");
+fn counter_finding_states_the_violated_bound() {
+    let (name, description) =
+        describe_first_finding(&Counter::default(), "0 invoke add 1; 0 ok add 1; 1 invoke read; 1 ok read 2");
     assert_eq!(name, "Overcount");
-    assert!(text.ends_with("1 increment (#0) could have taken effect, so the value can be at most 1"), "{text}");
+    assert!(
+        description.ends_with("1 increment (#0) could have taken effect, so the value can be at most 1"),
+        "{description}"
+    );
 }
 
 #[test]
 fn a_lost_message_names_the_drain() {
-    let (_, text) = described(&TotalQueue, "0 invoke enqueue 7; 0 ok enqueue 7; 1 invoke drain; 1 ok drain []");
-    assert!(text.ends_with("No dequeue returned it, and neither did the final drain #2"), "{text}");
+    let (_, description) =
+        describe_first_finding(&TotalQueue, "0 invoke enqueue 7; 0 ok enqueue 7; 1 invoke drain; 1 ok drain []");
+    assert!(description.ends_with("No dequeue returned it, and neither did the final drain #2"), "{description}");
 }
 
 #[test]
 fn a_final_read_of_a_counter_has_a_typed_finding() {
-    let (name, _) = described(&PnCounter::default(), "0 invoke add 2; 0 ok add 2; 1 invoke read; 1 ok read 0");
+    let (name, _) =
+        describe_first_finding(&PnCounter::default(), "0 invoke add 2; 0 ok add 2; 1 invoke read; 1 ok read 0");
     assert_eq!(name, "Undercount");
 }
 
 #[test]
 fn a_dependency_cycle_names_the_node_of_each_transaction() {
-    let (name, text) = described(
+    let (name, description) = describe_first_finding(
         &ListAppend::default(),
         "0@n1 invoke txn [[append x 1]]; 0@n1 ok txn [[append x 1]]; 1@n2 invoke txn [[r x nil]]; 1@n2 ok txn [[r x []]]",
     );
     assert_eq!(name, "Dependency cycle");
-    assert!(["#0 at n1", "#2 at n2", "#0 completed before #2"].iter().all(|it| text.contains(it)), "{text}");
+    assert!(
+        ["#0 at n1", "#2 at n2", "#0 completed before #2"].iter().all(|fragment| description.contains(fragment)),
+        "{description}"
+    );
 }
 
 #[test]
 fn an_aborted_read_names_the_failed_transaction() {
-    let (name, text) = described(
+    let (name, description) = describe_first_finding(
         &ListAppend::default(),
         "0@n1 invoke txn [[append x 1]]; 0@n1 fail txn [[append x 1]]; 1@n2 invoke txn [[r x nil]]; 1@n2 ok txn [[r x [1]]]",
     );
     assert_eq!(name, "Aborted read (G1a)");
-    assert_eq!(text, "#2 at n2 read 1 from \"x\", but #0 at n1, which appended that element, failed");
+    assert_eq!(description, "#2 at n2 read 1 from \"x\", but #0 at n1, which appended that element, failed");
 }

@@ -112,8 +112,8 @@ impl Anomaly for TransactionAnomaly {
                 op(reader),
                 op(writer)
             ),
-            Self::DirtyUpdate { committed: (writer, element), failed: (failed, below) } => format!(
-                "{} appended {element} to {key} after {below}, but {}, which appended {below}, failed",
+            Self::DirtyUpdate { committed: (writer, element), failed: (failed, aborted_element) } => format!(
+                "{} appended {element} to {key} after {aborted_element}, but {}, which appended {aborted_element}, failed",
                 op(writer),
                 op(failed)
             ),
@@ -170,11 +170,12 @@ impl Anomaly for DependencyCycle {
     }
 
     fn describe(&self, _: &str, context: &Context<'_>) -> String {
-        let back = self.edges.first().map(|edge| format!("#{}", edge.from));
-        let around: Vec<String> = self.edges.iter().map(|edge| context.op(edge.from)).chain(back).collect();
+        let closing_label = self.edges.first().map(|edge| format!("#{}", edge.from));
+        let cycle_labels: Vec<String> =
+            self.edges.iter().map(|edge| context.op(edge.from)).chain(closing_label).collect();
         let mut sentences = vec![format!(
             "These transactions have no valid order, because their dependencies form a cycle: {}",
-            around.join(" → ")
+            cycle_labels.join(" → ")
         )];
         if self.edges.len() <= MAX_EXPLAINED_EDGES {
             let explain =

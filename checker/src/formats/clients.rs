@@ -3,15 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use crate::excerpt::shortened;
+use crate::excerpt::truncate_for_display;
 use crate::{Actor, Event, Kind};
 
 /// As many clients are named in a remark.
-const NAMED: usize = 4;
+const MAX_LISTED_CLIENTS: usize = 4;
 
 /// Gives clients with names the numbers of processes, as one operation after another tells them apart by these. Who only
 /// notes what happens (`info`) is no client, and the nemesis is none whatever it does. Says who became what.
-pub(super) fn number(events: &mut [Event]) -> Option<String> {
+pub(super) fn number_named_clients(events: &mut [Event]) -> Option<String> {
     let mut numbers: BTreeMap<Arc<str>, u64> = BTreeMap::new();
     let mut names: Vec<Arc<str>> = Vec::new();
     for event in &*events {
@@ -26,18 +26,18 @@ pub(super) fn number(events: &mut [Event]) -> Option<String> {
     if names.is_empty() {
         return None;
     }
-    let mut taken: BTreeSet<u64> = events.iter().filter_map(|event| as_number(&event.process)).collect();
-    let mut free = 0;
+    let mut used_numbers: BTreeSet<u64> = events.iter().filter_map(|event| as_number(&event.process)).collect();
+    let mut next_free = 0;
     for name in &names {
         // a number in quotes is a number
-        let own = name.parse().ok().filter(|number| !taken.contains(number));
-        let number = own.unwrap_or_else(|| {
-            while taken.contains(&free) {
-                free += 1;
+        let parsed_number = name.parse().ok().filter(|number| !used_numbers.contains(number));
+        let number = parsed_number.unwrap_or_else(|| {
+            while used_numbers.contains(&next_free) {
+                next_free += 1;
             }
-            free
+            next_free
         });
-        taken.insert(number);
+        used_numbers.insert(number);
         numbers.insert(Arc::clone(name), number);
     }
     for event in events {
@@ -47,19 +47,19 @@ pub(super) fn number(events: &mut [Event]) -> Option<String> {
             event.process = Actor::Process(*number);
         }
     }
-    remark(&names, &numbers)
+    format_renaming_warning(&names, &numbers)
 }
 
-fn remark(names: &[Arc<str>], numbers: &BTreeMap<Arc<str>, u64>) -> Option<String> {
+fn format_renaming_warning(names: &[Arc<str>], numbers: &BTreeMap<Arc<str>, u64>) -> Option<String> {
     let renamed: Vec<&Arc<str>> = names.iter().filter(|name| name.parse() != Ok(numbers[*name])).collect();
-    let said = renamed.iter().take(NAMED).map(|name| {
-        let shown = shortened(&name.escape_debug().to_string());
-        format!("`{shown}` is process {}", numbers[*name])
+    let mappings = renamed.iter().take(MAX_LISTED_CLIENTS).map(|name| {
+        let short_name = truncate_for_display(&name.escape_debug().to_string());
+        format!("`{short_name}` is process {}", numbers[*name])
     });
-    let said = said.collect::<Vec<_>>().join(", ");
-    let more = renamed.len().saturating_sub(NAMED);
-    let rest = if more > 0 { format!(", and {more} more") } else { String::new() };
-    (!renamed.is_empty()).then(|| format!("named clients were given process numbers: {said}{rest}"))
+    let mappings = mappings.collect::<Vec<_>>().join(", ");
+    let omitted_count = renamed.len().saturating_sub(MAX_LISTED_CLIENTS);
+    let suffix = if omitted_count > 0 { format!(", and {omitted_count} more") } else { String::new() };
+    (!renamed.is_empty()).then(|| format!("named clients were given process numbers: {mappings}{suffix}"))
 }
 
 fn as_number(process: &Actor) -> Option<u64> {
@@ -75,21 +75,21 @@ pub(super) fn is_client(name: &str, kind: Kind) -> bool {
 }
 
 /// Lets operations that each have a process of their own share as few as they can: nobody does two at once.
-pub(super) fn reuse(events: &mut [Event]) {
-    let (mut free, mut open, mut next) = (BTreeSet::new(), BTreeMap::new(), 0);
+pub(super) fn reuse_processes(events: &mut [Event]) {
+    let (mut idle_processes, mut open, mut next_process) = (BTreeSet::new(), BTreeMap::new(), 0);
     for event in events {
-        let Actor::Process(own) = event.process else { continue };
+        let Actor::Process(original_process) = event.process else { continue };
         let process = if event.kind == Kind::Invoke {
-            let process = free.pop_first().unwrap_or_else(|| {
-                next += 1;
-                next - 1
+            let process = idle_processes.pop_first().unwrap_or_else(|| {
+                next_process += 1;
+                next_process - 1
             });
-            open.insert(own, process);
+            open.insert(original_process, process);
             process
         } else {
-            let Some(process) = open.remove(&own) else { continue };
+            let Some(process) = open.remove(&original_process) else { continue };
             if event.kind != Kind::Info {
-                free.insert(process);
+                idle_processes.insert(process);
             }
             process
         };
@@ -98,65 +98,67 @@ pub(super) fn reuse(events: &mut [Event]) {
 }
 
 /// Open operations among which the invocation of a completion without a process is looked for.
-const MOST_OPEN: usize = 256;
+const MAX_OPEN_OPS: usize = 256;
 
 /// Gives every event a process, where none has one: a completion belongs to the oldest open invocation that is most like
 /// it, and an invocation to the lowest process that is free.
-pub(super) fn assign(events: &mut [Event]) -> Result<(), String> {
+pub(super) fn infer_processes(events: &mut [Event]) -> Result<(), String> {
     let mut open: Vec<(u64, usize)> = Vec::new();
-    let mut left_open = BTreeSet::new();
-    for at in 0..events.len() {
-        if matches!(events[at].process, Actor::Other(_)) {
+    let mut retired_processes = BTreeSet::new();
+    for index in 0..events.len() {
+        if matches!(events[index].process, Actor::Other(_)) {
             continue;
         }
-        let process = if events[at].kind == Kind::Invoke {
-            let is_free = |process: &u64| !open.iter().any(|(open, _)| open == process) && !left_open.contains(process);
-            let most = u64::try_from(MOST_OPEN).expect("a small constant");
-            let free = (0..=most).find(is_free).expect("the range has more numbers than can be in use");
-            open.push((free, at));
-            if open.len() + left_open.len() > MOST_OPEN {
+        let process = if events[index].kind == Kind::Invoke {
+            let is_free =
+                |process: &u64| !open.iter().any(|(open, _)| open == process) && !retired_processes.contains(process);
+            let max_process = u64::try_from(MAX_OPEN_OPS).expect("a small constant");
+            let free_process = (0..=max_process).find(is_free).expect("the range has more numbers than can be in use");
+            open.push((free_process, index));
+            if open.len() + retired_processes.len() > MAX_OPEN_OPS {
                 return Err(format!(
-                    "no event has a `process`, and more than {MOST_OPEN} operations are open at once; add a \
+                    "no event has a `process`, and more than {MAX_OPEN_OPS} operations are open at once; add a \
                      `process` field"
                 ));
             }
-            free
+            free_process
         } else {
-            let likeness = |&(_, invoked): &(u64, usize)| likeness(&events[invoked], &events[at]);
-            let best = open.iter().map(likeness).max().unwrap_or(0);
-            let Some(found) = open.iter().position(|open| best > 0 && likeness(open) == best) else {
+            let match_score = |&(_, invoke_index): &(u64, usize)| match_score(&events[invoke_index], &events[index]);
+            let best_score = open.iter().map(match_score).max().unwrap_or(0);
+            let Some(match_index) = open.iter().position(|open| best_score > 0 && match_score(open) == best_score)
+            else {
                 return Err(format!(
-                    "no event has a `process`, and event {at} does not match any open invocation; add a `process` \
+                    "no event has a `process`, and event {index} does not match any open invocation; add a `process` \
                      field"
                 ));
             };
-            let (process, _) = open.remove(found);
-            if events[at].kind == Kind::Info {
-                left_open.insert(process);
+            let (process, _) = open.remove(match_index);
+            if events[index].kind == Kind::Info {
+                retired_processes.insert(process);
             }
             process
         };
-        events[at].process = Actor::Process(process);
+        events[index].process = Actor::Process(process);
     }
     Ok(())
 }
 
 /// How well a completion fits an invocation: 0 is not at all.
-fn likeness(invocation: &Event, completion: &Event) -> u8 {
+fn match_score(invocation: &Event, completion: &Event) -> u8 {
     if invocation.f != completion.f || invocation.key != completion.key {
         0
     } else if invocation.value == completion.value {
         3
     } else {
         match (invocation.value.as_list(), completion.value.as_list()) {
-            (Some(before), Some(after)) if same_steps(before, after) => 2,
+            (Some(before), Some(after)) if have_same_steps(before, after) => 2,
             _ => 1,
         }
     }
 }
 
 /// Whether two transactions do the same to the same keys, whatever they saw.
-fn same_steps(before: &[crate::Value], after: &[crate::Value]) -> bool {
+fn have_same_steps(before: &[crate::Value], after: &[crate::Value]) -> bool {
     let step = |value: &crate::Value| value.as_list().map(|step| step.iter().take(2).cloned().collect::<Vec<_>>());
     before.len() == after.len() && before.iter().zip(after).all(|(a, b)| step(a).is_some() && step(a) == step(b))
 }

@@ -23,7 +23,7 @@ pub(super) enum Column {
     Result,
     Error,
     /// How it ended, in a truth value or a number; see [`Ending`].
-    Ending(Ending),
+    Outcome(OutcomeColumn),
     /// What holds the key, where keys of several tables or buckets are told apart.
     Store,
     /// The transaction that a row is a step of.
@@ -32,7 +32,7 @@ pub(super) enum Column {
 
 /// What a column about the end of an operation says where it is true, or which numbers it holds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Ending {
+pub(super) enum OutcomeColumn {
     /// It was answered; else it failed, and nobody says whether it had an effect.
     Succeeded,
     /// The same the other way round.
@@ -48,7 +48,7 @@ pub(super) enum Ending {
 }
 
 /// Names without spaces and signs, in lower case; the first of each column is the one of our own formats.
-const NAMES: [(Column, &[&str]); 21] = [
+const COLUMN_NAMES: [(Column, &[&str]); 21] = [
     (Column::Index, &["index", "idx", "seq", "sequence", "eventindex"]),
     (Column::Time, &["time", "timestamp", "ts", "datetime", "at", "when", "eventtime"]),
     (
@@ -130,15 +130,15 @@ const NAMES: [(Column, &[&str]); 21] = [
     (Column::Result, &["result", "output", "answer", "response", "returned", "returnvalue", "ret", "reply"]),
     (Column::Error, &["error", "err", "reason", "exception", "message"]),
     (
-        Column::Ending(Ending::Succeeded),
+        Column::Outcome(OutcomeColumn::Succeeded),
         &["success", "succeeded", "successful", "issuccess", "ok", "isok", "acknowledged", "acked", "ack", "accepted"],
     ),
-    (Column::Ending(Ending::Failed), &["fail", "failed", "isfailed", "iserror", "haserror"]),
-    (Column::Ending(Ending::Committed), &["committed", "iscommitted", "applied"]),
-    (Column::Ending(Ending::Aborted), &["aborted", "isaborted", "rolledback", "refused", "rejected"]),
-    (Column::Ending(Ending::TimedOut), &["timedout", "istimeout", "istimedout", "timeout"]),
+    (Column::Outcome(OutcomeColumn::Failed), &["fail", "failed", "isfailed", "iserror", "haserror"]),
+    (Column::Outcome(OutcomeColumn::Committed), &["committed", "iscommitted", "applied"]),
+    (Column::Outcome(OutcomeColumn::Aborted), &["aborted", "isaborted", "rolledback", "refused", "rejected"]),
+    (Column::Outcome(OutcomeColumn::TimedOut), &["timedout", "istimeout", "istimedout", "timeout"]),
     (
-        Column::Ending(Ending::Status),
+        Column::Outcome(OutcomeColumn::Status),
         &["statuscode", "httpstatus", "httpstatuscode", "httpcode", "responsecode", "responsestatus"],
     ),
     (Column::Store, &["table", "tablename", "collection", "bucket", "keyspace", "namespace"]),
@@ -146,7 +146,7 @@ const NAMES: [(Column, &[&str]); 21] = [
 ];
 
 /// How long a unit of time is, as columns of times name it at their end.
-const UNITS: [(&str, i32); 13] = [
+const TIME_UNITS: [(&str, i32); 13] = [
     ("unixnano", 0),
     ("nanoseconds", 0),
     ("nanos", 0),
@@ -164,25 +164,27 @@ const UNITS: [(&str, i32); 13] = [
 
 /// The column of that name in any case, with any signs between its words; and of times the power of ten that makes
 /// nanoseconds of its unit, if the name tells it.
-pub(super) fn column(name: &str) -> Option<(Column, Option<i32>)> {
-    let plain: String = name.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect();
-    let named = |plain: &str| NAMES.iter().find(|(_, names)| names.contains(&plain)).map(|(column, _)| *column);
+pub(super) fn parse_column(name: &str) -> Option<(Column, Option<i32>)> {
+    let normalized: String = name.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect();
+    let lookup = |normalized: &str| {
+        COLUMN_NAMES.iter().find(|(_, names)| names.contains(&normalized)).map(|(column, _)| *column)
+    };
     let with_unit = || {
-        let (unit, power) = UNITS.iter().find(|(unit, _)| plain.ends_with(unit))?;
-        let column = named(plain.strip_suffix(unit)?)?;
+        let (unit, power) = TIME_UNITS.iter().find(|(unit, _)| normalized.ends_with(unit))?;
+        let column = lookup(normalized.strip_suffix(unit)?)?;
         matches!(column, Column::Time | Column::Start | Column::End | Column::Duration)
             .then_some((column, Some(*power)))
     };
-    named(&plain).map(|column| (column, None)).or_else(with_unit)
+    lookup(&normalized).map(|column| (column, None)).or_else(with_unit)
 }
 
 /// What we call a column.
-pub(super) fn name(column: Column) -> &'static str {
-    NAMES.iter().find(|(known, _)| *known == column).map_or("", |(_, names)| names[0])
+pub(super) fn canonical_name(column: Column) -> &'static str {
+    COLUMN_NAMES.iter().find(|(candidate, _)| *candidate == column).map_or("", |(_, names)| names[0])
 }
 
 /// What others call the kinds of events. An `error` says not whether there was an effect, so it is none of `fail`.
-const KINDS: [(Kind, &[&str]); 4] = [
+const KIND_NAMES: [(Kind, &[&str]); 4] = [
     (Kind::Invoke, &["invoke", "invocation", "invoked", "call", "request", "start", "begin"]),
     (
         Kind::Ok,
@@ -205,13 +207,13 @@ const KINDS: [(Kind, &[&str]); 4] = [
 ];
 
 /// The kind of that name in any case.
-pub(super) fn kind(name: &str) -> Option<Kind> {
+pub(super) fn parse_kind(name: &str) -> Option<Kind> {
     // nearly all files have our names, and a million of them
-    if let Some(ours) = super::own::kind(name) {
-        return Some(ours);
+    if let Some(standard_kind) = super::native::parse_kind(name) {
+        return Some(standard_kind);
     }
-    let plain: String = name.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect();
-    KINDS.iter().find(|(_, names)| names.contains(&&*plain)).map(|(kind, _)| *kind)
+    let normalized: String = name.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect();
+    KIND_NAMES.iter().find(|(_, names)| names.contains(&&*normalized)).map(|(kind, _)| *kind)
 }
 
 #[cfg(test)]
@@ -220,18 +222,18 @@ mod tests {
 
     #[test]
     fn columns_are_found_in_any_case_and_with_their_unit() {
-        assert_eq!(column("Process"), Some((Column::Process, None)));
-        assert_eq!(column("client_id"), Some((Column::Process, None)));
-        assert_eq!(column("Start Time (ms)"), Some((Column::Start, Some(6))));
-        assert_eq!(column("time_ns"), Some((Column::Time, Some(0))));
-        assert_eq!(column("latency_ms"), Some((Column::Duration, Some(6))));
-        assert_eq!((column("attempts"), column("keys"), column("")), (None, None, None));
+        assert_eq!(parse_column("Process"), Some((Column::Process, None)));
+        assert_eq!(parse_column("client_id"), Some((Column::Process, None)));
+        assert_eq!(parse_column("Start Time (ms)"), Some((Column::Start, Some(6))));
+        assert_eq!(parse_column("time_ns"), Some((Column::Time, Some(0))));
+        assert_eq!(parse_column("latency_ms"), Some((Column::Duration, Some(6))));
+        assert_eq!((parse_column("attempts"), parse_column("keys"), parse_column("")), (None, None, None));
     }
 
     #[test]
-    fn an_error_may_have_had_an_effect() {
+    fn error_and_timeout_map_to_info() {
         assert_eq!(
-            ["OK", "Failed", "timed-out", "error", "odd"].map(kind),
+            ["OK", "Failed", "timed-out", "error", "odd"].map(parse_kind),
             [Some(Kind::Ok), Some(Kind::Fail), Some(Kind::Info), Some(Kind::Info), None]
         );
     }

@@ -7,36 +7,41 @@
 use std::io::{self, Write};
 
 use super::FormatError;
-use super::cursor::Shared;
+use super::cursor::ReadContext;
 use super::input::Input;
 use super::json_value::write as write_value;
-use super::jsonl::cell;
-use super::own::{FIELDS, Fields, kind_name};
-use super::records::{Record, Records};
-use super::spreadsheet::Digits;
+use super::jsonl::parse_json_cell;
+use super::native::{FIELDS, Fields, kind_name};
+use super::records::{Record, RecordReader};
+use super::spreadsheet::RoundingDetector;
 use super::table::{self, Header};
-use super::{columns, own, times};
+use super::{columns, native, times};
 use crate::{Actor, Event, History, Value, escape};
 
 /// The history, what was assumed, and whether the table is one of our own.
-pub(super) fn read(input: &mut Input<'_>, shared: &mut Shared) -> Result<(History, Vec<String>, bool), FormatError> {
+pub(super) fn read(
+    input: &mut Input<'_>,
+    shared: &mut ReadContext,
+) -> Result<(History, Vec<String>, bool), FormatError> {
     input.skip_byte_order_mark()?;
-    let first = String::from_utf8_lossy(input.prefix()?).into_owned();
-    let first = first.trim_start_matches('\u{feff}');
-    if first.trim().is_empty() {
+    let prefix = String::from_utf8_lossy(input.prefix()?).into_owned();
+    let prefix = prefix.trim_start_matches('\u{feff}');
+    if prefix.trim().is_empty() {
         return Err(FormatError { line: 1, reason: "expected a header row, found the end of the file".to_owned() });
     }
-    match Header::of(first) {
-        Some(header) if header.is_own() => read_own(input, shared).map(|(history, warnings)| (history, warnings, true)),
+    match Header::detect(prefix) {
+        Some(header) if header.is_native() => {
+            read_native(input, shared).map(|(history, warnings)| (history, warnings, true))
+        }
         Some(header) => table::read(input, &header, shared).map(|(history, warnings)| (history, warnings, false)),
         None => Err(FormatError { line: 1, reason: format!("expected a header such as {}", FIELDS.join(",")) }),
     }
 }
 
-fn read_own(input: &mut Input<'_>, shared: &mut Shared) -> Result<(History, Vec<String>), FormatError> {
-    let mut records = Records::new(input, b',');
+fn read_native(input: &mut Input<'_>, shared: &mut ReadContext) -> Result<(History, Vec<String>), FormatError> {
+    let mut records = RecordReader::new(input, b',');
     let mut record = Record::default();
-    let (mut events, mut digits) = (Vec::new(), Digits::default());
+    let (mut events, mut precision_check) = (Vec::new(), RoundingDetector::default());
     while records.next(&mut record)? {
         let fail = |reason| FormatError { line: record.line, reason };
         if record.line == 1 || record.is_empty() {
@@ -45,95 +50,95 @@ fn read_own(input: &mut Input<'_>, shared: &mut Shared) -> Result<(History, Vec<
         if record.len() != FIELDS.len() {
             return Err(fail(format!("expected {} cells, found {}", FIELDS.len(), record.len())));
         }
-        let event = event(&record, shared).map_err(fail)?;
-        digits.note(&event.key, record.line);
-        digits.note(&event.value, record.line);
+        let event = parse_event(&record, shared).map_err(fail)?;
+        precision_check.observe(&event.key, record.line);
+        precision_check.observe(&event.value, record.line);
         events.push(event);
     }
-    Ok((History { events }, digits.remark().into_iter().collect()))
+    Ok((History { events }, precision_check.warning().into_iter().collect()))
 }
 
-fn event(record: &Record, shared: &mut Shared) -> Result<Event, String> {
+fn parse_event(record: &Record, shared: &mut ReadContext) -> Result<Event, String> {
     let mut fields = Fields::default();
     let kind = record.cells().nth(FIELDS.iter().position(|field| *field == "type").unwrap_or(0));
     // as we write it; else somebody has typed or saved the row again, and spaces mean nothing
-    let is_ours = kind.and_then(|kind| std::str::from_utf8(kind).ok()).and_then(own::kind).is_some();
+    let is_native = kind.and_then(|kind| std::str::from_utf8(kind).ok()).and_then(native::parse_kind).is_some();
     for (name, bytes) in FIELDS.into_iter().zip(record.cells()) {
         let text =
             std::str::from_utf8(bytes).map_err(|_| format!("`{name}` is not valid UTF-8; save the file as UTF-8"))?;
-        let text = if is_ours { text } else { text.trim() };
-        let digits = !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
-        let json = match name {
+        let text = if is_native { text } else { text.trim() };
+        let is_numeric = !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
+        let is_json = match name {
             "index" | "time" | "key" | "value" => true,
-            "process" => digits || text.starts_with('"'),
+            "process" => is_numeric || text.starts_with('"'),
             _ => text.starts_with('"'),
         };
         let value = match text {
             "" => continue,
-            _ if json => match cell(text, shared) {
-                Ok(number @ Value::Number(_)) if matches!(name, "index" | "time") => whole(number),
+            _ if is_json => match parse_json_cell(text, shared) {
+                Ok(number @ Value::Number(_)) if matches!(name, "index" | "time") => normalize_integer(number),
                 Ok(value) => value,
                 // people write text as it is, and spreadsheets write truth values in capitals
-                Err(_) if !text.starts_with('"') => table::cell(text, shared)?,
-                Err(problem) => return Err(format!("`{name}`: {}", problem.reason)),
+                Err(_) if !text.starts_with('"') => table::parse_cell(text, shared)?,
+                Err(error) => return Err(format!("`{name}`: {}", error.reason)),
             },
-            _ if name == "type" && !is_ours => {
-                columns::kind(text).map_or_else(|| Value::from(text), |kind| Value::from(kind_name(kind)))
+            _ if name == "type" && !is_native => {
+                columns::parse_kind(text).map_or_else(|| Value::from(text), |kind| Value::from(kind_name(kind)))
             }
             _ => {
-                shared.spend(text.len())?;
-                Value::Text(shared.text(text))
+                shared.charge_memory(text.len())?;
+                Value::Text(shared.intern(text))
             }
         };
         fields.set(name, value).inspect_err(|_| shared.has_rejected_field = true)?;
     }
-    fields.event(shared)
+    fields.into_event(shared)
 }
 
 /// A whole number, where a spreadsheet wrote one with a point or an exponent.
-fn whole(number: Value) -> Value {
+fn normalize_integer(number: Value) -> Value {
     let Value::Number(text) = &number else { return number };
-    times::whole(text).and_then(|n| i64::try_from(n).ok()).map_or(number, Value::Int)
+    times::parse_integer(text).and_then(|n| i64::try_from(n).ok()).map_or(number, Value::Int)
 }
 
 pub(super) fn write(history: &History, out: impl Write) -> io::Result<()> {
-    let mut table = ::csv::WriterBuilder::new().from_writer(out);
-    table.write_record(FIELDS)?;
+    let mut writer = ::csv::WriterBuilder::new().from_writer(out);
+    writer.write_record(FIELDS)?;
     for event in &history.events {
         let process = match &event.process {
             Actor::Process(process) => process.to_string(),
-            Actor::Other(name) if name.bytes().all(|byte| byte.is_ascii_digit()) => quoted(name),
-            Actor::Other(name) => plain(name),
+            Actor::Other(name) if name.bytes().all(|byte| byte.is_ascii_digit()) => to_json_string(name),
+            Actor::Other(name) => format_text_cell(name),
         };
-        table.write_record([
+        writer.write_record([
             event.index.to_string(),
             event.time.as_nanos().to_string(),
             process,
-            event.node.as_deref().map_or_else(String::new, plain),
+            event.node.as_deref().map_or_else(String::new, format_text_cell),
             kind_name(event.kind).to_owned(),
-            plain(&event.f),
-            json(&event.key)?,
-            json(&event.value)?,
-            event.error.as_deref().map_or_else(String::new, plain),
+            format_text_cell(&event.f),
+            format_json_cell(&event.key)?,
+            format_json_cell(&event.value)?,
+            event.error.as_deref().map_or_else(String::new, format_text_cell),
         ])?;
     }
-    table.flush()
+    writer.flush()
 }
 
-fn plain(text: &str) -> String {
+fn format_text_cell(text: &str) -> String {
     let is_ambiguous = text.is_empty() || text.starts_with('"');
     if is_ambiguous || escape::is_formula(text) || escape::text(text, &[]) != text {
-        quoted(text)
+        to_json_string(text)
     } else {
         text.to_owned()
     }
 }
 
-fn quoted(text: &str) -> String {
+fn to_json_string(text: &str) -> String {
     escape::json(&serde_json::Value::from(text).to_string())
 }
 
-fn json(value: &Value) -> io::Result<String> {
+fn format_json_cell(value: &Value) -> io::Result<String> {
     let mut cell = Vec::new();
     if !value.is_nil() {
         write_value(&mut cell, value)?;

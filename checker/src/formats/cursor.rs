@@ -6,201 +6,204 @@ use std::sync::Arc;
 
 use hashbrown::HashMap;
 
-use super::left_out::LeftOut;
+use super::ignored_fields::IgnoredFields;
 use super::{FormatError, Limits};
 use crate::Value;
 use crate::hash::BuildWordHasher;
 
 /// What the records of one file share: the bounds, what was spent of them, and repeated strings.
-pub(super) struct Shared {
+pub(super) struct ReadContext {
     limits: Limits,
-    spent_bytes: u64,
-    names: Vec<Option<Arc<str>>>,
+    used_bytes: u64,
+    interned_strings: Vec<Option<Arc<str>>>,
     /// Slots for repeated short lists: the steps of transactions, which are written when they are asked for and answered.
-    lists: Vec<Option<Arc<[Value]>>>,
+    interned_lists: Vec<Option<Arc<[Value]>>>,
     /// How each short text was first written in EDN.
-    spellings: HashMap<Arc<str>, Spelling, BuildWordHasher>,
+    first_text_kinds: HashMap<Arc<str>, EdnTextKind, BuildWordHasher>,
     /// Index of the first operation that is marked as final.
     pub(super) final_from: Option<u64>,
     /// Whether the events were put in the order of their times.
-    pub(super) by_time: bool,
+    pub(super) sorted_by_time: bool,
     /// Columns and fields that mean nothing to us.
-    pub(super) left_out: LeftOut,
+    pub(super) ignored_fields: IgnoredFields,
     /// Whether the order of events of different processes means anything.
-    pub(super) real_time: bool,
+    pub(super) has_real_time_order: bool,
     /// Whether the strict format rejected a field, either for its name or for the type of its value.
     pub(super) has_rejected_field: bool,
 }
 
 /// What a text is in EDN, where `:b`, `"b"` and `b` are three values.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Spelling {
+pub(super) enum EdnTextKind {
     Keyword,
     String,
     Symbol,
 }
 
 /// Slots for repeated strings. A newer string takes the slot of an older one, so the table can't grow.
-const NAMES: usize = 4096;
+const INTERN_SLOTS: usize = 4096;
 /// Longer strings are seldom repeated.
-const NAME_BYTES: usize = 64;
+const MAX_INTERNED_BYTES: usize = 64;
 /// What the allocator and the counters of an `Arc` add to a string or sequence.
-const ALLOCATION_BYTES: usize = 32;
+const ALLOCATION_OVERHEAD_BYTES: usize = 32;
 
-impl Shared {
-    pub(super) fn new(limits: Limits) -> Shared {
-        Shared {
+impl ReadContext {
+    pub(super) fn new(limits: Limits) -> ReadContext {
+        ReadContext {
             limits,
-            spent_bytes: 0,
-            names: vec![None; NAMES],
-            lists: Vec::new(),
-            spellings: HashMap::default(),
+            used_bytes: 0,
+            interned_strings: vec![None; INTERN_SLOTS],
+            interned_lists: Vec::new(),
+            first_text_kinds: HashMap::default(),
             final_from: None,
-            by_time: false,
-            left_out: LeftOut::default(),
-            real_time: true,
+            sorted_by_time: false,
+            ignored_fields: IgnoredFields::default(),
+            has_real_time_order: true,
             has_rejected_field: false,
         }
     }
 
     /// The string, shared with its former occurrences.
-    pub(super) fn text(&mut self, text: &str) -> Arc<str> {
-        if text.len() > NAME_BYTES {
+    pub(super) fn intern(&mut self, text: &str) -> Arc<str> {
+        if text.len() > MAX_INTERNED_BYTES {
             return text.into();
         }
         // without a random seed, so that reading is the same in every process
         let hash = BuildWordHasher::default().hash_one(text);
-        let slot = &mut self.names[usize::try_from(hash >> 32).unwrap_or(0) % NAMES];
+        let slot = &mut self.interned_strings[usize::try_from(hash >> 32).unwrap_or(0) % INTERN_SLOTS];
         match slot {
-            Some(known) if **known == *text => Arc::clone(known),
+            Some(cached) if **cached == *text => Arc::clone(cached),
             _ => Arc::clone(slot.insert(text.into())),
         }
     }
 
-    fn slot(&mut self, items: &[Value]) -> &mut Option<Arc<[Value]>> {
-        if self.lists.is_empty() {
-            self.lists.resize(NAMES, None);
+    fn list_slot(&mut self, items: &[Value]) -> &mut Option<Arc<[Value]>> {
+        if self.interned_lists.is_empty() {
+            self.interned_lists.resize(INTERN_SLOTS, None);
         }
         let hash = BuildWordHasher::default().hash_one(items);
-        &mut self.lists[usize::try_from(hash >> 32).unwrap_or(0) % NAMES]
+        &mut self.interned_lists[usize::try_from(hash >> 32).unwrap_or(0) % INTERN_SLOTS]
     }
 
     /// The list, if it was kept, and what its items had cost.
-    fn list(&mut self, items: &[Value]) -> Option<Arc<[Value]>> {
-        let known = self.slot(items).clone().filter(|known| **known == *items)?;
-        self.spent_bytes = self.spent_bytes.saturating_sub(size_of_val(items) as u64);
-        Some(known)
+    fn lookup_list(&mut self, items: &[Value]) -> Option<Arc<[Value]>> {
+        let cached = self.list_slot(items).clone().filter(|cached| **cached == *items)?;
+        self.used_bytes = self.used_bytes.saturating_sub(size_of_val(items) as u64);
+        Some(cached)
     }
 
-    fn keep(&mut self, list: &Arc<[Value]>) {
-        *self.slot(list) = Some(Arc::clone(list));
+    fn intern_list(&mut self, list: &Arc<[Value]>) {
+        *self.list_slot(list) = Some(Arc::clone(list));
     }
 
     /// Notes that `bytes` more are kept; an `Err` past the bound.
-    pub(super) fn spend(&mut self, bytes: usize) -> Result<(), String> {
-        self.spent_bytes = self.spent_bytes.saturating_add(u64::try_from(bytes).unwrap_or(u64::MAX));
-        if self.spent_bytes <= self.limits.memory_bytes {
+    pub(super) fn charge_memory(&mut self, bytes: usize) -> Result<(), String> {
+        self.used_bytes = self.used_bytes.saturating_add(u64::try_from(bytes).unwrap_or(u64::MAX));
+        if self.used_bytes <= self.limits.memory_bytes {
             return Ok(());
         }
         let limit = self.limits.memory_bytes;
-        let how =
+        let hint =
             "raise the limit with --max-memory, or check part of the history, such as a few keys or the first lines";
-        Err(format!("the history exceeds the memory limit of {limit} bytes; {how}"))
+        Err(format!("the history exceeds the memory limit of {limit} bytes; {hint}"))
     }
 
-    /// What was spent so far, to give back with [`Shared::restore`] what is not kept.
-    pub(super) fn spent(&self) -> u64 {
-        self.spent_bytes
+    /// What was spent so far, to give back with [`ReadContext::restore_memory_used`] what is not kept.
+    pub(super) fn memory_used(&self) -> u64 {
+        self.used_bytes
     }
 
-    pub(super) fn restore(&mut self, spent_bytes: u64) {
-        self.spent_bytes = spent_bytes;
+    pub(super) fn restore_memory_used(&mut self, used_bytes: u64) {
+        self.used_bytes = used_bytes;
     }
 }
 
 /// What is wrong, and where in the record.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Problem {
-    pub(super) at: usize,
+pub(super) struct ParseError {
+    pub(super) offset: usize,
     pub(super) reason: String,
 }
 
 /// A place in the text of a record.
 pub(super) struct Cursor<'t, 's> {
     pub(super) text: &'t str,
-    pub(super) at: usize,
+    pub(super) offset: usize,
     /// Whether `{"$map": …}` and `{"$number": …}` mean what our own formats mean by them.
-    pub(super) escapes: bool,
+    pub(super) decode_escapes: bool,
     /// Whether what comes is what an operation was given or answered, no name of ours.
     pub(super) is_data: bool,
-    pub(super) shared: &'s mut Shared,
+    pub(super) shared: &'s mut ReadContext,
     depth: usize,
 }
 
 impl<'t, 's> Cursor<'t, 's> {
-    pub(super) fn new(text: &'t str, shared: &'s mut Shared) -> Cursor<'t, 's> {
-        Cursor { text, at: 0, escapes: false, is_data: false, shared, depth: 0 }
+    pub(super) fn new(text: &'t str, shared: &'s mut ReadContext) -> Cursor<'t, 's> {
+        Cursor { text, offset: 0, decode_escapes: false, is_data: false, shared, depth: 0 }
     }
 
     #[inline]
     pub(super) fn peek(&self) -> Option<u8> {
-        self.text.as_bytes().get(self.at).copied()
+        self.text.as_bytes().get(self.offset).copied()
     }
 
     /// The bytes not yet taken.
     #[inline]
     pub(super) fn rest(&self) -> &'t [u8] {
-        &self.text.as_bytes()[self.at..]
+        &self.text.as_bytes()[self.offset..]
     }
 
-    /// Takes bytes while `wanted` holds. It may hold only of whole characters: ASCII ones, or all bytes above.
+    /// Takes bytes while `predicate` holds. It may hold only of whole characters: ASCII ones, or all bytes above.
     #[inline]
-    pub(super) fn take_while(&mut self, wanted: impl Fn(u8) -> bool) -> &'t str {
+    pub(super) fn take_while(&mut self, predicate: impl Fn(u8) -> bool) -> &'t str {
         let rest = self.rest();
-        let taken = rest.iter().position(|&byte| !wanted(byte)).unwrap_or(rest.len());
-        self.at += taken;
-        &self.text[self.at - taken..self.at]
+        let len = rest.iter().position(|&byte| !predicate(byte)).unwrap_or(rest.len());
+        self.offset += len;
+        &self.text[self.offset - len..self.offset]
     }
 
     /// Takes a whole number of a few digits, as almost all are written, if no byte follows that could belong to it.
     #[inline]
-    pub(super) fn take_plain_int(&mut self, goes_on: impl Fn(u8) -> bool) -> Option<i64> {
+    pub(super) fn take_simple_int(&mut self, continues_token: impl Fn(u8) -> bool) -> Option<i64> {
         /// More might not fit.
-        const DIGITS: usize = 18;
+        const MAX_DIGITS: usize = 18;
         let rest = self.rest();
-        let begin = usize::from(rest.first() == Some(&b'-'));
-        let (mut end, mut n) = (begin, 0_i64);
-        while let Some(eight) = rest.get(end..end + 8).and_then(eight_digits).filter(|_| end < DIGITS) {
-            n = n.wrapping_mul(100_000_000).wrapping_add(eight);
+        let digits_start = usize::from(rest.first() == Some(&b'-'));
+        let (mut end, mut n) = (digits_start, 0_i64);
+        while let Some(chunk) = rest.get(end..end + 8).and_then(parse_eight_digits).filter(|_| end < MAX_DIGITS) {
+            n = n.wrapping_mul(100_000_000).wrapping_add(chunk);
             end += 8;
         }
         while let Some(digit) = rest.get(end).map(|byte| byte.wrapping_sub(b'0')).filter(|digit| *digit < 10) {
             n = n.wrapping_mul(10).wrapping_add(digit.into());
             end += 1;
         }
-        let has_needless_zero = end > begin + 1 && rest[begin] == b'0';
-        if end == begin || end > begin + DIGITS || has_needless_zero || rest.get(end).is_some_and(|&byte| goes_on(byte))
+        let has_leading_zero = end > digits_start + 1 && rest[digits_start] == b'0';
+        if end == digits_start
+            || end > digits_start + MAX_DIGITS
+            || has_leading_zero
+            || rest.get(end).is_some_and(|&byte| continues_token(byte))
         {
             return None;
         }
-        self.at += end;
-        Some(if begin == 1 { -n } else { n })
+        self.offset += end;
+        Some(if digits_start == 1 { -n } else { n })
     }
 
-    pub(super) fn fail<T>(&self, reason: impl Into<String>) -> Result<T, Problem> {
-        Err(Problem { at: self.at, reason: reason.into() })
+    pub(super) fn fail<T>(&self, reason: impl Into<String>) -> Result<T, ParseError> {
+        Err(ParseError { offset: self.offset, reason: reason.into() })
     }
 
     /// What comes next, as an error shows it.
-    pub(super) fn found(&self) -> String {
-        match self.text[self.at..].chars().next() {
+    pub(super) fn describe_next(&self) -> String {
+        match self.text[self.offset..].chars().next() {
             Some(c) => format!("`{}`", c.escape_debug()),
             None => "the end of the input".to_owned(),
         }
     }
 
     /// Enters a bracket that was just taken.
-    pub(super) fn enter(&mut self) -> Result<(), Problem> {
+    pub(super) fn enter_nested(&mut self) -> Result<(), ParseError> {
         self.depth += 1;
         if self.depth > self.shared.limits.depth {
             return self.fail(format!(
@@ -211,67 +214,67 @@ impl<'t, 's> Cursor<'t, 's> {
         Ok(())
     }
 
-    pub(super) fn leave(&mut self) {
+    pub(super) fn leave_nested(&mut self) {
         self.depth -= 1;
     }
 
-    pub(super) fn spend(&mut self, bytes: usize) -> Result<(), Problem> {
-        self.shared.spend(bytes).map_err(|reason| Problem { at: self.at, reason })
+    pub(super) fn charge_memory(&mut self, bytes: usize) -> Result<(), ParseError> {
+        self.shared.charge_memory(bytes).map_err(|reason| ParseError { offset: self.offset, reason })
     }
 
-    pub(super) fn text_value(&mut self, text: &str) -> Result<Value, Problem> {
-        self.spend(text.len())?;
-        Ok(Value::Text(self.shared.text(text)))
+    pub(super) fn text_value(&mut self, text: &str) -> Result<Value, ParseError> {
+        self.charge_memory(text.len())?;
+        Ok(Value::Text(self.shared.intern(text)))
     }
 
     /// Text of EDN. What a file writes first is the text itself, as initial values and other formats have it: hardly any
     /// history mixes the spellings. In one that does, another spelling is another value, named as it is written.
-    pub(super) fn spelled_value(&mut self, text: &str, spelling: Spelling) -> Result<Value, Problem> {
-        if !self.is_data || text.len() > NAME_BYTES {
+    pub(super) fn edn_text_value(&mut self, text: &str, text_kind: EdnTextKind) -> Result<Value, ParseError> {
+        if !self.is_data || text.len() > MAX_INTERNED_BYTES {
             return self.text_value(text);
         }
-        let first = if let Some(first) = self.shared.spellings.get(text) {
-            *first
+        let first_kind = if let Some(first_kind) = self.shared.first_text_kinds.get(text) {
+            *first_kind
         } else {
-            self.spend(size_of::<(Arc<str>, Spelling)>() + ALLOCATION_BYTES)?;
-            let text = self.shared.text(text);
-            *self.shared.spellings.entry(text).or_insert(spelling)
+            self.charge_memory(size_of::<(Arc<str>, EdnTextKind)>() + ALLOCATION_OVERHEAD_BYTES)?;
+            let text = self.shared.intern(text);
+            *self.shared.first_text_kinds.entry(text).or_insert(text_kind)
         };
-        match spelling {
-            same if same == first => self.text_value(text),
-            Spelling::Keyword => self.text_value(&format!(":{text}")),
-            Spelling::String => self.text_value(&format!("\"{text}\"")),
-            Spelling::Symbol => self.text_value(&format!("'{text}")),
+        match text_kind {
+            current_kind if current_kind == first_kind => self.text_value(text),
+            EdnTextKind::Keyword => self.text_value(&format!(":{text}")),
+            EdnTextKind::String => self.text_value(&format!("\"{text}\"")),
+            EdnTextKind::Symbol => self.text_value(&format!("'{text}")),
         }
     }
 
     /// A list, whose items were spent.
-    pub(super) fn list_value(&mut self, items: Vec<Value>) -> Result<Value, Problem> {
+    pub(super) fn list_value(&mut self, items: Vec<Value>) -> Result<Value, ParseError> {
         let is_step = matches!(&items[..], [Value::Text(_), _, value] if value.as_list().is_none());
-        if is_step && let Some(known) = self.shared.list(&items) {
-            return Ok(Value::List(known));
+        if is_step && let Some(cached) = self.shared.lookup_list(&items) {
+            return Ok(Value::List(cached));
         }
-        self.spend(ALLOCATION_BYTES)?;
+        self.charge_memory(ALLOCATION_OVERHEAD_BYTES)?;
         let list: Arc<[Value]> = items.into();
         if is_step {
-            self.shared.keep(&list);
+            self.shared.intern_list(&list);
         }
         Ok(Value::List(list))
     }
 
     /// Notes one more value in a sequence.
-    pub(super) fn spend_item(&mut self) -> Result<(), Problem> {
-        self.spend(size_of::<Value>())
+    pub(super) fn charge_list_item(&mut self) -> Result<(), ParseError> {
+        self.charge_memory(size_of::<Value>())
     }
 
     /// Notes one more entry of a map, whose nodes are not full.
-    pub(super) fn spend_entry(&mut self) -> Result<(), Problem> {
-        self.spend(3 * size_of::<Value>())
+    pub(super) fn charge_map_entry(&mut self) -> Result<(), ParseError> {
+        self.charge_memory(3 * size_of::<Value>())
     }
 
     /// A map, whose keys must differ.
-    pub(super) fn map_value(&mut self, entries: Vec<(Value, Value)>) -> Result<Value, Problem> {
-        self.spend(ALLOCATION_BYTES)?;
+    pub(super) fn map_value(&mut self, entries: Vec<(Value, Value)>) -> Result<Value, ParseError> {
+        self.charge_memory(ALLOCATION_OVERHEAD_BYTES)?;
         let mut map = std::collections::BTreeMap::new();
         for (key, value) in entries {
             if map.contains_key(&key) {
@@ -285,7 +288,7 @@ impl<'t, 's> Cursor<'t, 's> {
 
 /// The number that eight digits are, all at once.
 #[inline]
-fn eight_digits(bytes: &[u8]) -> Option<i64> {
+fn parse_eight_digits(bytes: &[u8]) -> Option<i64> {
     const ZEROS: u64 = 0x3030_3030_3030_3030;
     const HIGH_BITS: u64 = 0x8080_8080_8080_8080;
     let digits = u64::from_le_bytes(bytes.try_into().ok()?) ^ ZEROS;
@@ -299,19 +302,19 @@ fn eight_digits(bytes: &[u8]) -> Option<i64> {
 }
 
 /// The record as text.
-pub(super) fn utf8(record: &[u8], line: u64) -> Result<&str, FormatError> {
+pub(super) fn decode_utf8(record: &[u8], line: u64) -> Result<&str, FormatError> {
     std::str::from_utf8(record).map_err(|error| {
         let reason = format!("invalid UTF-8 at byte {} of the record", error.valid_up_to());
-        FormatError { line: line + newlines(&record[..error.valid_up_to()]), reason }
+        FormatError { line: line + count_newlines(&record[..error.valid_up_to()]), reason }
     })
 }
 
 /// The error in a record that begins at `line`.
-pub(super) fn located(problem: Problem, text: &str, line: u64) -> FormatError {
-    let before = &text.as_bytes()[..problem.at.min(text.len())];
-    FormatError { line: line + newlines(before), reason: problem.reason }
+pub(super) fn to_format_error(error: ParseError, text: &str, line: u64) -> FormatError {
+    let before = &text.as_bytes()[..error.offset.min(text.len())];
+    FormatError { line: line + count_newlines(before), reason: error.reason }
 }
 
-fn newlines(bytes: &[u8]) -> u64 {
+fn count_newlines(bytes: &[u8]) -> u64 {
     bytes.iter().map(|&byte| u64::from(byte == b'\n')).sum()
 }

@@ -2,29 +2,31 @@
 //! writes, without any real time, in the two shapes that its versions wrote.
 
 use super::FormatError;
-use super::cursor::{Cursor, Shared, located, utf8};
+use super::cursor::{Cursor, ReadContext, decode_utf8, to_format_error};
 use super::input::{Input, Syntax};
-use super::json_scan::{find_array, members};
-use super::json_value::only_value;
-use super::transactions::{MICRO_OP_BYTES, MicroOp, Transaction, begin_at_zero, history};
+use super::json_scan::{find_array, top_level_fields};
+use super::json_value::parse_single_value;
+use super::transactions::{MICRO_OP_BYTES, MicroOp, Transaction, assume_initial_zero, build_history};
 use crate::{History, Value};
 
 /// Under this name the sessions stand in the file's object.
-const SESSIONS: &str = "data";
+const SESSIONS_FIELD: &str = "data";
 
-/// Whether a file that begins with `first` is one.
-pub(super) fn is_one(first: &str) -> bool {
-    let dense: String = first.chars().filter(|c| !c.is_whitespace()).take(1 << 12).collect();
-    let holds_sessions = || members(first).iter().any(|(name, value)| *name == SESSIONS && *value == b'[');
-    let is_object = dense.starts_with('{') && dense.contains("\"data\":[[") && holds_sessions();
-    (is_object || dense.starts_with("[[{")) && dense.contains("\"events\":[")
+/// Whether a file that begins with `prefix` is one.
+pub(super) fn is_dbcop_history(prefix: &str) -> bool {
+    let without_whitespace: String = prefix.chars().filter(|c| !c.is_whitespace()).take(1 << 12).collect();
+    let holds_sessions =
+        || top_level_fields(prefix).iter().any(|(name, value)| *name == SESSIONS_FIELD && *value == b'[');
+    let is_object =
+        without_whitespace.starts_with('{') && without_whitespace.contains("\"data\":[[") && holds_sessions();
+    (is_object || without_whitespace.starts_with("[[{")) && without_whitespace.contains("\"events\":[")
 }
 
-pub(super) fn read(input: &mut Input<'_>, shared: &mut Shared) -> Result<(History, Vec<String>), FormatError> {
-    shared.real_time = false;
+pub(super) fn read(input: &mut Input<'_>, shared: &mut ReadContext) -> Result<(History, Vec<String>), FormatError> {
+    shared.has_real_time_order = false;
     let mut sessions: Vec<(u64, Vec<Transaction>)> = Vec::new();
     if input.next_token(Syntax::Json)? == Some(b'{') {
-        find_array(input, &[SESSIONS])?;
+        find_array(input, &[SESSIONS_FIELD])?;
     }
     let mut form = Vec::new();
     // inside the array of sessions or, one deeper, of a session's transactions
@@ -40,8 +42,8 @@ pub(super) fn read(input: &mut Input<'_>, shared: &mut Shared) -> Result<(Histor
             Some(b']') if !in_session => break,
             Some(b']') => in_session = false,
             Some(b'{') if in_session => {
-                input.form(b'{', Syntax::Json, &mut form)?;
-                let transaction = parsed(&form, line, shared)?;
+                input.read_form(b'{', Syntax::Json, &mut form)?;
+                let transaction = parse_transaction(&form, line, shared)?;
                 sessions.last_mut().expect("a session was started").1.push(transaction);
             }
             _ => {
@@ -51,36 +53,37 @@ pub(super) fn read(input: &mut Input<'_>, shared: &mut Shared) -> Result<(Histor
         }
     }
     let mut warnings = vec!["read as a dbcop history, which has sessions but no timestamps".to_owned()];
-    warnings.extend(begin_at_zero(&mut sessions));
-    let history = history(sessions, shared).map_err(|reason| FormatError { line: input.line, reason })?;
+    warnings.extend(assume_initial_zero(&mut sessions));
+    let history = build_history(sessions, shared).map_err(|reason| FormatError { line: input.line, reason })?;
     Ok((history, warnings))
 }
 
-fn parsed(form: &[u8], line: u64, shared: &mut Shared) -> Result<Transaction, FormatError> {
-    let text = utf8(form, line)?;
-    let spent = shared.spent();
-    let value = only_value(&mut Cursor::new(text, shared)).map_err(|problem| located(problem, text, line))?;
-    shared.restore(spent);
+fn parse_transaction(form: &[u8], line: u64, shared: &mut ReadContext) -> Result<Transaction, FormatError> {
+    let text = decode_utf8(form, line)?;
+    let memory_before = shared.memory_used();
+    let value =
+        parse_single_value(&mut Cursor::new(text, shared)).map_err(|error| to_format_error(error, text, line))?;
+    shared.restore_memory_used(memory_before);
     let fail = |reason: String| FormatError { line, reason };
-    let transaction = transaction(&value)
+    let transaction = transaction_from_value(&value)
         .ok_or_else(|| fail("expected a transaction whose `events` are each a `Read` or a `Write`".to_owned()))?;
-    shared.spend(MICRO_OP_BYTES * transaction.steps.len()).map_err(fail)?;
+    shared.charge_memory(MICRO_OP_BYTES * transaction.steps.len()).map_err(fail)?;
     Ok(transaction)
 }
 
-fn transaction(value: &Value) -> Option<Transaction> {
+fn transaction_from_value(value: &Value) -> Option<Transaction> {
     let fields = value.as_map()?;
-    let is = |name: &str, truth: bool| fields.get(&Value::from(name)) == Some(&Value::Bool(truth));
+    let has_flag = |name: &str, expected: bool| fields.get(&Value::from(name)) == Some(&Value::Bool(expected));
     let events = fields.get(&Value::from("events"))?.as_list()?;
-    let steps = events.iter().map(steps_of).collect::<Option<Vec<_>>>()?;
+    let steps = events.iter().map(event_to_micro_ops).collect::<Option<Vec<_>>>()?;
     Some(Transaction {
         steps: steps.into_iter().flatten().collect(),
-        aborted: is("committed", false) || is("success", false),
+        aborted: has_flag("committed", false) || has_flag("success", false),
     })
 }
 
 /// A read or a write, or nothing if it did not succeed.
-fn steps_of(event: &Value) -> Option<Vec<MicroOp>> {
+fn event_to_micro_ops(event: &Value) -> Option<Vec<MicroOp>> {
     let fields = event.as_map()?;
     let field = |fields: &std::collections::BTreeMap<Value, Value>, name: &str| fields.get(&Value::from(name)).cloned();
     let (write, fields) = match (field(fields, "Write"), field(fields, "Read")) {

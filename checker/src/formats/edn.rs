@@ -3,36 +3,36 @@
 use std::io::{self, Write};
 
 use super::FormatError;
-use super::cursor::{Cursor, Problem, Shared, located, utf8};
-use super::edn_value::{entries_of, skip_space, value, write as write_value, write_name, write_string};
+use super::cursor::{Cursor, ParseError, ReadContext, decode_utf8, to_format_error};
+use super::edn_value::{for_each_entry, parse_value, skip_whitespace, write as write_value, write_name, write_string};
 use super::fields::Fields;
 use super::input::{Input, Syntax};
-use super::own::kind_name;
+use super::native::kind_name;
 use super::third_party::Importer;
 use crate::{Actor, History, Value};
 
-pub(super) fn read(input: &mut Input<'_>, shared: &mut Shared) -> Result<(History, Vec<String>), FormatError> {
-    let mut importer = Importer::of_jepsen();
+pub(super) fn read(input: &mut Input<'_>, shared: &mut ReadContext) -> Result<(History, Vec<String>), FormatError> {
+    let mut importer = Importer::for_jepsen();
     let mut form = Vec::new();
     input.skip_byte_order_mark()?;
-    let holds_history = holds_history(&String::from_utf8_lossy(input.prefix()?));
-    if holds_history {
-        find_history(input)?;
+    let is_test_map = starts_with_test_map(&String::from_utf8_lossy(input.prefix()?));
+    if is_test_map {
+        skip_to_history(input)?;
         importer.warn("reading the history from `:history` and ignoring the rest of the file".to_owned());
     }
-    let mut closer = None;
-    let mut first = true;
+    let mut closing_bracket = None;
+    let mut is_first_token = true;
     while let Some(byte) = input.next_token(Syntax::Edn)? {
         let line = input.line;
         match byte {
-            b'[' if first => closer = Some(b']'),
-            b'(' if first => closer = Some(b')'),
-            _ if Some(byte) == closer && holds_history => return importer.finish(shared),
-            _ if Some(byte) == closer => return finish(input, importer, shared),
+            b'[' if is_first_token => closing_bracket = Some(b']'),
+            b'(' if is_first_token => closing_bracket = Some(b')'),
+            _ if Some(byte) == closing_bracket && is_test_map => return importer.finish(shared),
+            _ if Some(byte) == closing_bracket => return finish_at_eof(input, importer, shared),
             b'{' | b'#' => {
-                input.form(byte, Syntax::Edn, &mut form)?;
-                let text = utf8(&form, line)?;
-                if let Some(fields) = fields(text, shared).map_err(|problem| located(problem, text, line))? {
+                input.read_form(byte, Syntax::Edn, &mut form)?;
+                let text = decode_utf8(&form, line)?;
+                if let Some(fields) = parse_fields(text, shared).map_err(|error| to_format_error(error, text, line))? {
                     importer.push(fields, line, shared).map_err(|reason| FormatError { line, reason })?;
                 }
             }
@@ -41,17 +41,17 @@ pub(super) fn read(input: &mut Input<'_>, shared: &mut Shared) -> Result<(Histor
                 return Err(FormatError { line, reason });
             }
         }
-        first = false;
+        is_first_token = false;
     }
-    let Some(closer) = closer else { return importer.finish(shared) };
-    let reason = format!("the file ends before the closing `{}`", char::from(closer));
+    let Some(closing_bracket) = closing_bracket else { return importer.finish(shared) };
+    let reason = format!("the file ends before the closing `{}`", char::from(closing_bracket));
     Err(FormatError { line: input.line, reason })
 }
 
-fn finish(
+fn finish_at_eof(
     input: &mut Input<'_>,
     importer: Importer,
-    shared: &mut Shared,
+    shared: &mut ReadContext,
 ) -> Result<(History, Vec<String>), FormatError> {
     if input.next_token(Syntax::Edn)?.is_none() {
         return importer.finish(shared);
@@ -60,24 +60,24 @@ fn finish(
     Err(FormatError { line: input.line, reason })
 }
 
-const HISTORY: &str = ":history";
+const HISTORY_KEYWORD: &str = ":history";
 
-/// Whether a file that begins with `first` is a map that holds its history, as a test does, and no operation.
-fn holds_history(first: &str) -> bool {
-    let is_map = first.trim_start_matches('\u{feff}').trim_start().starts_with('{');
-    let before = first.split_once(HISTORY).map(|(before, rest)| (before, rest.trim_start()));
+/// Whether a file that begins with `prefix` is a map that holds its history, as a test does, and no operation.
+fn starts_with_test_map(prefix: &str) -> bool {
+    let is_map = prefix.trim_start_matches('\u{feff}').trim_start().starts_with('{');
+    let before = prefix.split_once(HISTORY_KEYWORD).map(|(before, rest)| (before, rest.trim_start()));
     is_map && before.is_some_and(|(before, rest)| !before.contains(":type") && rest.starts_with(['[', '(']))
 }
 
 /// Takes everything up to the bracket that opens the history.
-fn find_history(input: &mut Input<'_>) -> Result<(), FormatError> {
-    let mut seen = 0;
+fn skip_to_history(input: &mut Input<'_>) -> Result<(), FormatError> {
+    let mut matched_len = 0;
     while let Some(byte) = input.next_token(Syntax::Edn)? {
-        seen = match HISTORY.as_bytes().get(seen) {
-            Some(wanted) if *wanted == byte => seen + 1,
+        matched_len = match HISTORY_KEYWORD.as_bytes().get(matched_len) {
+            Some(expected) if *expected == byte => matched_len + 1,
             _ => usize::from(byte == b':'),
         };
-        if seen == HISTORY.len() {
+        if matched_len == HISTORY_KEYWORD.len() {
             return Ok(());
         }
     }
@@ -85,36 +85,36 @@ fn find_history(input: &mut Input<'_>) -> Result<(), FormatError> {
 }
 
 /// The fields of the operation in `text`; none if it is a discarded form.
-fn fields(text: &str, shared: &mut Shared) -> Result<Option<Fields>, Problem> {
-    let mut c = Cursor::new(text, shared);
-    skip_space(&mut c)?;
-    if c.peek().is_none() {
+fn parse_fields(text: &str, shared: &mut ReadContext) -> Result<Option<Fields>, ParseError> {
+    let mut cursor = Cursor::new(text, shared);
+    skip_whitespace(&mut cursor)?;
+    if cursor.peek().is_none() {
         return Ok(None);
     }
-    if c.peek() == Some(b'#') {
+    if cursor.peek() == Some(b'#') {
         // a record such as #jepsen.history.Op{…} is its map
-        c.take_while(|byte| !matches!(byte, b'{' | b'"' | b'[' | b'('));
+        cursor.take_while(|byte| !matches!(byte, b'{' | b'"' | b'[' | b'('));
     }
     let mut fields = Fields::default();
-    entries_of(&mut c, |c, name| {
-        let spent = c.shared.spent();
-        c.is_data = matches!(name.as_text(), Some("key" | "value"));
-        let value = value(c)?;
-        match name.as_text().and_then(|name| fields.field(name)) {
+    for_each_entry(&mut cursor, |cursor, name| {
+        let memory_before = cursor.shared.memory_used();
+        cursor.is_data = matches!(name.as_text(), Some("key" | "value"));
+        let value = parse_value(cursor)?;
+        match name.as_text().and_then(|name| fields.field_mut(name)) {
             Some(Value::Nil) | None if value.is_nil() => {}
             Some(field @ Value::Nil) => *field = value,
-            Some(_) => return c.fail(format!("duplicate field `{name}`")),
+            Some(_) => return cursor.fail(format!("duplicate field `{name}`")),
             None => {
-                c.shared.restore(spent);
-                c.shared.left_out.note_of_jepsen(name.as_text().unwrap_or_default());
+                cursor.shared.restore_memory_used(memory_before);
+                cursor.shared.ignored_fields.record_jepsen_field(name.as_text().unwrap_or_default());
             }
         }
         Ok(())
     })?;
-    skip_space(&mut c)?;
-    match c.peek() {
+    skip_whitespace(&mut cursor)?;
+    match cursor.peek() {
         None => Ok(Some(fields)),
-        Some(_) => c.fail(format!("expected nothing after the operation, found {}", c.found())),
+        Some(_) => cursor.fail(format!("expected nothing after the operation, found {}", cursor.describe_next())),
     }
 }
 

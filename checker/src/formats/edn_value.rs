@@ -7,26 +7,26 @@
 use std::borrow::Cow;
 use std::io::{self, Write};
 
-use super::cursor::{Cursor, Problem, Spelling};
-use super::json_value::unicode;
+use super::cursor::{Cursor, EdnTextKind, ParseError};
+use super::json_value::parse_unicode_escape;
 use crate::Value;
-use crate::excerpt::shortened;
+use crate::excerpt::truncate_for_display;
 
-const NUMBER: &str = "netsplit/number";
+const NUMBER_TAG: &str = "netsplit/number";
 
 /// Takes what means nothing: white space, commas, comments and discarded forms.
-pub(super) fn skip_space(c: &mut Cursor<'_, '_>) -> Result<(), Problem> {
+pub(super) fn skip_whitespace(cursor: &mut Cursor<'_, '_>) -> Result<(), ParseError> {
     loop {
-        c.take_while(|byte| matches!(byte, b' ' | b'\t' | b'\r' | b'\n' | b',' | 0x0c));
-        if c.peek() == Some(b';') {
-            c.take_while(|byte| byte != b'\n');
-        } else if c.rest().starts_with(b"#_") {
-            c.at += 2;
-            c.enter()?;
-            let spent = c.shared.spent();
-            value(c)?;
-            c.shared.restore(spent);
-            c.leave();
+        cursor.take_while(|byte| matches!(byte, b' ' | b'\t' | b'\r' | b'\n' | b',' | 0x0c));
+        if cursor.peek() == Some(b';') {
+            cursor.take_while(|byte| byte != b'\n');
+        } else if cursor.rest().starts_with(b"#_") {
+            cursor.offset += 2;
+            cursor.enter_nested()?;
+            let memory_before = cursor.shared.memory_used();
+            parse_value(cursor)?;
+            cursor.shared.restore_memory_used(memory_before);
+            cursor.leave_nested();
         } else {
             return Ok(());
         }
@@ -34,87 +34,87 @@ pub(super) fn skip_space(c: &mut Cursor<'_, '_>) -> Result<(), Problem> {
 }
 
 /// The next value.
-pub(super) fn value(c: &mut Cursor<'_, '_>) -> Result<Value, Problem> {
-    skip_space(c)?;
-    match c.peek() {
-        Some(b'{') => map(c),
-        Some(b'[') => list(c, b']'),
-        Some(b'(') => list(c, b')'),
+pub(super) fn parse_value(cursor: &mut Cursor<'_, '_>) -> Result<Value, ParseError> {
+    skip_whitespace(cursor)?;
+    match cursor.peek() {
+        Some(b'{') => parse_map(cursor),
+        Some(b'[') => parse_list(cursor, b']'),
+        Some(b'(') => parse_list(cursor, b')'),
         Some(b'"') => {
-            let text = string(c)?;
-            text_value(c, &text, Spelling::String)
+            let text = parse_string(cursor)?;
+            text_value(cursor, &text, EdnTextKind::String)
         }
-        Some(b'#') => dispatch(c),
-        Some(b'\\') => character(c),
-        Some(b'}' | b']' | b')') | None => c.fail(format!("expected a value, found {}", c.found())),
-        Some(b'-' | b'0'..=b'9') => match c.take_plain_int(is_of_token) {
+        Some(b'#') => parse_dispatch(cursor),
+        Some(b'\\') => parse_character(cursor),
+        Some(b'}' | b']' | b')') | None => cursor.fail(format!("expected a value, found {}", cursor.describe_next())),
+        Some(b'-' | b'0'..=b'9') => match cursor.take_simple_int(is_token_byte) {
             Some(n) => Ok(Value::Int(n)),
-            None => atom(c),
+            None => parse_atom(cursor),
         },
-        Some(_) => atom(c),
+        Some(_) => parse_atom(cursor),
     }
 }
 
-fn list(c: &mut Cursor<'_, '_>, close: u8) -> Result<Value, Problem> {
+fn parse_list(cursor: &mut Cursor<'_, '_>, closing_bracket: u8) -> Result<Value, ParseError> {
     let mut items = Vec::new();
-    c.at += 1;
-    c.enter()?;
+    cursor.offset += 1;
+    cursor.enter_nested()?;
     loop {
-        skip_space(c)?;
-        if c.peek() == Some(close) {
+        skip_whitespace(cursor)?;
+        if cursor.peek() == Some(closing_bracket) {
             break;
         }
-        c.spend_item()?;
-        items.push(value(c)?);
+        cursor.charge_list_item()?;
+        items.push(parse_value(cursor)?);
     }
-    c.at += 1;
-    c.leave();
-    c.list_value(items)
+    cursor.offset += 1;
+    cursor.leave_nested();
+    cursor.list_value(items)
 }
 
-fn map(c: &mut Cursor<'_, '_>) -> Result<Value, Problem> {
+fn parse_map(cursor: &mut Cursor<'_, '_>) -> Result<Value, ParseError> {
     let mut entries = Vec::new();
-    entries_of(c, |c, key| {
-        c.spend_entry()?;
-        entries.push((key, value(c)?));
+    for_each_entry(cursor, |cursor, key| {
+        cursor.charge_map_entry()?;
+        entries.push((key, parse_value(cursor)?));
         Ok(())
     })?;
-    c.map_value(entries)
+    cursor.map_value(entries)
 }
 
-/// Takes the entries of a map, calling `entry` with each key when its value is next.
-pub(super) fn entries_of<'t, 's>(
-    c: &mut Cursor<'t, 's>,
-    mut entry: impl FnMut(&mut Cursor<'t, 's>, Value) -> Result<(), Problem>,
-) -> Result<(), Problem> {
-    if c.peek() != Some(b'{') {
-        return c.fail(format!("expected a map, found {}", c.found()));
+/// Takes the entries of a map, calling `on_entry` with each key when its value is next.
+pub(super) fn for_each_entry<'t, 's>(
+    cursor: &mut Cursor<'t, 's>,
+    mut on_entry: impl FnMut(&mut Cursor<'t, 's>, Value) -> Result<(), ParseError>,
+) -> Result<(), ParseError> {
+    if cursor.peek() != Some(b'{') {
+        return cursor.fail(format!("expected a map, found {}", cursor.describe_next()));
     }
-    c.at += 1;
-    c.enter()?;
+    cursor.offset += 1;
+    cursor.enter_nested()?;
     loop {
-        skip_space(c)?;
-        if c.peek() == Some(b'}') {
+        skip_whitespace(cursor)?;
+        if cursor.peek() == Some(b'}') {
             break;
         }
         // names of fields, which are written either way
-        let is_data = std::mem::replace(&mut c.is_data, false);
-        let key = value(c)?;
-        c.is_data = is_data;
-        entry(c, key)?;
+        let is_data = std::mem::replace(&mut cursor.is_data, false);
+        let key = parse_value(cursor)?;
+        cursor.is_data = is_data;
+        on_entry(cursor, key)?;
     }
-    c.at += 1;
-    c.leave();
+    cursor.offset += 1;
+    cursor.leave_nested();
     Ok(())
 }
 
 /// What begins with `#`: a set, a symbolic number, a regular expression or a tagged value.
-fn dispatch(c: &mut Cursor<'_, '_>) -> Result<Value, Problem> {
-    let begin = c.at;
-    c.at += 1;
-    match c.peek() {
+fn parse_dispatch(cursor: &mut Cursor<'_, '_>) -> Result<Value, ParseError> {
+    let start = cursor.offset;
+    cursor.offset += 1;
+    match cursor.peek() {
         // two that are written in another order are one set
-        Some(b'{') => list(c, b'}').map(|set| match set {
+        Some(b'{') => parse_list(cursor, b'}').map(|set| match set {
             Value::List(elements) => {
                 let mut elements = elements.to_vec();
                 elements.sort_unstable();
@@ -123,45 +123,45 @@ fn dispatch(c: &mut Cursor<'_, '_>) -> Result<Value, Problem> {
             other => other,
         }),
         Some(b'#') => {
-            c.at += 1;
-            take_token(c);
-            c.spend(c.at - begin)?;
-            Ok(Value::Number(c.shared.text(&c.text[begin..c.at])))
+            cursor.offset += 1;
+            take_token(cursor);
+            cursor.charge_memory(cursor.offset - start)?;
+            Ok(Value::Number(cursor.shared.intern(&cursor.text[start..cursor.offset])))
         }
-        Some(b'"') => value(c),
+        Some(b'"') => parse_value(cursor),
         _ => {
-            let tag = take_token(c);
+            let tag = take_token(cursor);
             if tag.is_empty() {
-                return c.fail(format!("expected a tag after `#`, found {}", c.found()));
+                return cursor.fail(format!("expected a tag after `#`, found {}", cursor.describe_next()));
             }
             // tags nest without brackets
-            c.enter()?;
-            let value = value(c)?;
-            c.leave();
+            cursor.enter_nested()?;
+            let value = parse_value(cursor)?;
+            cursor.leave_nested();
             match value {
-                Value::Text(number) if tag == NUMBER => Ok(Value::Number(number)),
+                Value::Text(number) if tag == NUMBER_TAG => Ok(Value::Number(number)),
                 value => Ok(value),
             }
         }
     }
 }
 
-fn take_token<'t>(c: &mut Cursor<'t, '_>) -> &'t str {
-    c.take_while(is_of_token)
+fn take_token<'t>(cursor: &mut Cursor<'t, '_>) -> &'t str {
+    cursor.take_while(is_token_byte)
 }
 
-fn is_of_token(byte: u8) -> bool {
+fn is_token_byte(byte: u8) -> bool {
     !matches!(byte, 0..=b' ' | b',' | b';' | b'"' | b'\\' | b'(' | b')' | b'[' | b']' | b'{' | b'}' | 0x7f)
 }
 
-fn character(c: &mut Cursor<'_, '_>) -> Result<Value, Problem> {
-    c.at += 1;
-    let Some(first) = c.text[c.at..].chars().next() else {
-        return c.fail("expected a character after `\\`");
+fn parse_character(cursor: &mut Cursor<'_, '_>) -> Result<Value, ParseError> {
+    cursor.offset += 1;
+    let Some(first) = cursor.text[cursor.offset..].chars().next() else {
+        return cursor.fail("expected a character after `\\`");
     };
-    c.at += first.len_utf8();
-    let tail = take_token(c);
-    let named = match (first, tail) {
+    cursor.offset += first.len_utf8();
+    let tail = take_token(cursor);
+    let decoded = match (first, tail) {
         ('n', "ewline") => "\n",
         ('s', "pace") => " ",
         ('t', "ab") => "\t",
@@ -169,93 +169,93 @@ fn character(c: &mut Cursor<'_, '_>) -> Result<Value, Problem> {
         ('f', "ormfeed") => "\u{c}",
         ('b', "ackspace") => "\u{8}",
         ('u', hex) if hex.len() == 4 => {
-            let named = u32::from_str_radix(hex, 16).ok().and_then(char::from_u32);
-            return match named {
-                Some(named) => c.text_value(named.encode_utf8(&mut [0; 4])),
-                None => c.fail(format!("invalid character `\\u{}`", shortened(hex))),
+            let decoded = u32::from_str_radix(hex, 16).ok().and_then(char::from_u32);
+            return match decoded {
+                Some(decoded) => cursor.text_value(decoded.encode_utf8(&mut [0; 4])),
+                None => cursor.fail(format!("invalid character `\\u{}`", truncate_for_display(hex))),
             };
         }
-        (_, "") => return c.text_value(first.encode_utf8(&mut [0; 4])),
-        _ => return c.fail(format!("invalid character `\\{first}{}`", shortened(tail))),
+        (_, "") => return cursor.text_value(first.encode_utf8(&mut [0; 4])),
+        _ => return cursor.fail(format!("invalid character `\\{first}{}`", truncate_for_display(tail))),
     };
-    c.text_value(named)
+    cursor.text_value(decoded)
 }
 
-fn atom(c: &mut Cursor<'_, '_>) -> Result<Value, Problem> {
-    let begin = c.at;
-    let token = take_token(c);
-    let fail = |reason| Err(Problem { at: begin, reason });
+fn parse_atom(cursor: &mut Cursor<'_, '_>) -> Result<Value, ParseError> {
+    let start = cursor.offset;
+    let token = take_token(cursor);
+    let fail = |reason| Err(ParseError { offset: start, reason });
     let unsigned = token.strip_prefix(['+', '-']).unwrap_or(token);
     match token {
-        "" => c.fail(format!("expected a value, found {}", c.found())),
+        "" => cursor.fail(format!("expected a value, found {}", cursor.describe_next())),
         "nil" => Ok(Value::Nil),
         "true" => Ok(Value::Bool(true)),
         "false" => Ok(Value::Bool(false)),
-        _ if unsigned.starts_with(|first: char| first.is_ascii_digit()) => match number(token) {
+        _ if unsigned.starts_with(|first: char| first.is_ascii_digit()) => match parse_number(token) {
             Some(Ok(n)) => Ok(Value::Int(n)),
-            Some(Err(kept)) => {
-                c.spend(kept.len())?;
-                Ok(Value::Number(c.shared.text(kept)))
+            Some(Err(literal)) => {
+                cursor.charge_memory(literal.len())?;
+                Ok(Value::Number(cursor.shared.intern(literal)))
             }
-            None => fail(format!("`{}` is not a valid number", shortened(token))),
+            None => fail(format!("`{}` is not a valid number", truncate_for_display(token))),
         },
         _ => match token.strip_prefix(':') {
             Some("") => fail("a keyword has no name".to_owned()),
-            Some(name) => text_value(c, name, Spelling::Keyword),
-            None => text_value(c, token, Spelling::Symbol),
+            Some(name) => text_value(cursor, name, EdnTextKind::Keyword),
+            None => text_value(cursor, token, EdnTextKind::Symbol),
         },
     }
 }
 
 /// Text, which names a step of a transaction in any spelling.
-fn text_value(c: &mut Cursor<'_, '_>, text: &str, spelling: Spelling) -> Result<Value, Problem> {
-    if STEPS.contains(&text) { c.text_value(text) } else { c.spelled_value(text, spelling) }
+fn text_value(cursor: &mut Cursor<'_, '_>, text: &str, text_kind: EdnTextKind) -> Result<Value, ParseError> {
+    if MICRO_OP_NAMES.contains(&text) { cursor.text_value(text) } else { cursor.edn_text_value(text, text_kind) }
 }
 
 /// A number that fits, or else its text.
-fn number(token: &str) -> Option<Result<i64, &str>> {
-    let digits = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
-    let signless = |text: &str| digits(text.strip_prefix(['+', '-']).unwrap_or(text));
-    let whole = token.strip_suffix('N').unwrap_or(token);
-    if signless(whole) {
-        return Some(whole.parse().map_err(|_| whole));
+fn parse_number(token: &str) -> Option<Result<i64, &str>> {
+    let is_digits = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
+    let is_integer = |text: &str| is_digits(text.strip_prefix(['+', '-']).unwrap_or(text));
+    let integer_part = token.strip_suffix('N').unwrap_or(token);
+    if is_integer(integer_part) {
+        return Some(integer_part.parse().map_err(|_| integer_part));
     }
     if let Some((numerator, denominator)) = token.split_once('/') {
-        return (signless(numerator) && digits(denominator)).then_some(Err(token));
+        return (is_integer(numerator) && is_digits(denominator)).then_some(Err(token));
     }
     let hex = token.strip_prefix(['+', '-']).unwrap_or(token);
     let hex = hex.strip_prefix("0x").or_else(|| hex.strip_prefix("0X"));
     if let Some(hex) = hex {
         let sign = if token.starts_with('-') { "-" } else { "" };
-        let fine = !hex.is_empty() && hex.bytes().all(|byte| byte.is_ascii_hexdigit());
-        return fine.then(|| i64::from_str_radix(&format!("{sign}{hex}"), 16).map_err(|_| token));
+        let is_valid = !hex.is_empty() && hex.bytes().all(|byte| byte.is_ascii_hexdigit());
+        return is_valid.then(|| i64::from_str_radix(&format!("{sign}{hex}"), 16).map_err(|_| token));
     }
     let decimal = token.strip_suffix('M').unwrap_or(token);
     let (mantissa, exponent) = decimal.split_once(['e', 'E']).unwrap_or((decimal, "0"));
-    let (whole, fraction) = mantissa.split_once('.').unwrap_or((mantissa, "0"));
-    let fine = signless(whole) && (fraction.is_empty() || digits(fraction)) && signless(exponent);
-    fine.then_some(Err(decimal))
+    let (integer_part, fraction) = mantissa.split_once('.').unwrap_or((mantissa, "0"));
+    let is_valid = is_integer(integer_part) && (fraction.is_empty() || is_digits(fraction)) && is_integer(exponent);
+    is_valid.then_some(Err(decimal))
 }
 
 /// The string that begins here.
-fn string<'t>(c: &mut Cursor<'t, '_>) -> Result<Cow<'t, str>, Problem> {
-    c.at += 1;
-    let mut whole = Cow::Borrowed("");
+fn parse_string<'t>(cursor: &mut Cursor<'t, '_>) -> Result<Cow<'t, str>, ParseError> {
+    cursor.offset += 1;
+    let mut text = Cow::Borrowed("");
     loop {
-        let part = c.take_while(|byte| !matches!(byte, b'"' | b'\\'));
-        if whole.is_empty() {
-            whole = Cow::Borrowed(part);
+        let part = cursor.take_while(|byte| !matches!(byte, b'"' | b'\\'));
+        if text.is_empty() {
+            text = Cow::Borrowed(part);
         } else {
-            whole.to_mut().push_str(part);
+            text.to_mut().push_str(part);
         }
-        match c.peek() {
+        match cursor.peek() {
             Some(b'"') => {
-                c.at += 1;
-                return Ok(whole);
+                cursor.offset += 1;
+                return Ok(text);
             }
             Some(_) => {
-                c.at += 1;
-                let escaped = match c.peek() {
+                cursor.offset += 1;
+                let escaped = match cursor.peek() {
                     Some(byte @ (b'"' | b'\\' | b'\'')) => char::from(byte),
                     Some(b'n') => '\n',
                     Some(b'r') => '\r',
@@ -263,16 +263,16 @@ fn string<'t>(c: &mut Cursor<'t, '_>) -> Result<Cow<'t, str>, Problem> {
                     Some(b'b') => '\u{8}',
                     Some(b'f') => '\u{c}',
                     Some(b'u') => {
-                        c.at += 1;
-                        whole.to_mut().push(unicode(c)?);
+                        cursor.offset += 1;
+                        text.to_mut().push(parse_unicode_escape(cursor)?);
                         continue;
                     }
-                    _ => return c.fail(format!("invalid escape: `\\` followed by {}", c.found())),
+                    _ => return cursor.fail(format!("invalid escape: `\\` followed by {}", cursor.describe_next())),
                 };
-                c.at += 1;
-                whole.to_mut().push(escaped);
+                cursor.offset += 1;
+                text.to_mut().push(escaped);
             }
-            None => return c.fail("unterminated string"),
+            None => return cursor.fail("unterminated string"),
         }
     }
 }
@@ -281,14 +281,14 @@ fn string<'t>(c: &mut Cursor<'t, '_>) -> Result<Cow<'t, str>, Problem> {
 pub(super) fn write_string(out: &mut impl Write, text: &str) -> io::Result<()> {
     out.write_all(b"\"")?;
     let mut rest = text;
-    while let Some(at) = rest.find(|c: char| c.is_ascii_control() || c == '"' || c == '\\') {
-        out.write_all(&rest.as_bytes()[..at])?;
-        match rest.as_bytes()[at] {
+    while let Some(index) = rest.find(|c: char| c.is_ascii_control() || c == '"' || c == '\\') {
+        out.write_all(&rest.as_bytes()[..index])?;
+        match rest.as_bytes()[index] {
             byte @ (b'"' | b'\\') => out.write_all(&[b'\\', byte])?,
             b'\n' => out.write_all(b"\\n")?,
             byte => write!(out, "\\u{byte:04x}")?,
         }
-        rest = &rest[at + 1..];
+        rest = &rest[index + 1..];
     }
     out.write_all(rest.as_bytes())?;
     out.write_all(b"\"")
@@ -296,8 +296,8 @@ pub(super) fn write_string(out: &mut impl Write, text: &str) -> io::Result<()> {
 
 /// Writes a name as a keyword, where that reads back as the same text; else as a string.
 pub(super) fn write_name(out: &mut impl Write, name: &str) -> io::Result<()> {
-    let plain = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_' | b'?' | b'.');
-    if name.starts_with(|first: char| first.is_ascii_alphabetic()) && name.bytes().all(plain) {
+    let is_keyword_byte = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_' | b'?' | b'.');
+    if name.starts_with(|first: char| first.is_ascii_alphabetic()) && name.bytes().all(is_keyword_byte) {
         write!(out, ":{name}")
     } else {
         write_string(out, name)
@@ -305,7 +305,7 @@ pub(super) fn write_name(out: &mut impl Write, name: &str) -> io::Result<()> {
 }
 
 /// The first words of the steps of transactions, which Elle wants as keywords.
-const STEPS: [&str; 7] = ["append", "r", "w", "read", "write", "send", "poll"];
+const MICRO_OP_NAMES: [&str; 7] = ["append", "r", "w", "read", "write", "send", "poll"];
 
 /// Writes `value`. Text is a string, but for names of fields and of steps of transactions, which Jepsen's checkers
 /// want as keywords; all read back alike.
@@ -320,7 +320,7 @@ pub(super) fn write(out: &mut impl Write, value: &Value) -> io::Result<()> {
             out.write_all(b"[")?;
             for (i, item) in items.iter().enumerate() {
                 match item {
-                    Value::Text(step) if i == 0 && STEPS.contains(&&**step) => write_name(out, step)?,
+                    Value::Text(step) if i == 0 && MICRO_OP_NAMES.contains(&&**step) => write_name(out, step)?,
                     item => {
                         out.write_all(if i == 0 { b"" } else { b" " })?;
                         write(out, item)?;
@@ -346,11 +346,11 @@ pub(super) fn write(out: &mut impl Write, value: &Value) -> io::Result<()> {
 }
 
 fn write_number(out: &mut impl Write, text: &str) -> io::Result<()> {
-    let reads_back = number(text) == Some(Err(text)) || ["##Inf", "##-Inf", "##NaN"].contains(&text);
+    let round_trips = parse_number(text) == Some(Err(text)) || ["##Inf", "##-Inf", "##NaN"].contains(&text);
     // `number` is asked only about what begins like one
-    if reads_back && !text.starts_with('/') {
+    if round_trips && !text.starts_with('/') {
         return out.write_all(text.as_bytes());
     }
-    write!(out, "#{NUMBER} ")?;
+    write!(out, "#{NUMBER_TAG} ")?;
     write_string(out, text)
 }

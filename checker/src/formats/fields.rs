@@ -22,7 +22,7 @@ pub(super) struct Fields {
 
 impl Fields {
     /// The field of that name; the others (`exception`, `latency`, …) are decoration.
-    pub(super) fn field(&mut self, name: &str) -> Option<&mut Value> {
+    pub(super) fn field_mut(&mut self, name: &str) -> Option<&mut Value> {
         match name {
             "type" => Some(&mut self.kind),
             "process" => Some(&mut self.process),

@@ -5,6 +5,8 @@
 
 use std::collections::BTreeMap;
 
+#[doc(hidden)]
+pub use crate::compat::in_formats_independent::*;
 use crate::{Actor, Event, History, Kind, Value};
 
 /// Moves the key of every tuple of a client into [`Event::key`].
@@ -16,14 +18,14 @@ pub fn split(mut history: History) -> History {
     for event in &mut history.events {
         let Actor::Process(process) = event.process else { continue };
         if event.kind == Kind::Invoke {
-            let key = tuple(&event.value).map(|(key, _)| key.clone());
+            let key = as_tuple(&event.value).map(|(key, _)| key.clone());
             if key.is_some() {
                 move_key(event);
             }
             open.insert(process, key);
         } else if let Some(Some(key)) = open.remove(&process) {
-            match tuple(&event.value) {
-                Some((same, _)) if *same == key => move_key(event),
+            match as_tuple(&event.value) {
+                Some((completion_key, _)) if *completion_key == key => move_key(event),
                 _ => event.key = key,
             }
         }
@@ -34,36 +36,40 @@ pub fn split(mut history: History) -> History {
 /// Whether every client was asked with a tuple, and reads with `[key nil]`. A compare-and-set `[old new]` looks like a
 /// tuple too, but then reads are asked with nothing.
 pub fn is_independent(history: &History) -> bool {
-    let asked =
+    let invocations =
         history.events.iter().filter(|event| event.kind == Kind::Invoke && matches!(event.process, Actor::Process(_)));
-    let mut reads = false;
-    for event in asked {
-        match tuple(&event.value).filter(|(key, _)| !key.is_nil() && event.key.is_nil()) {
-            Some((_, value)) => reads |= value.is_nil(),
+    let mut has_read = false;
+    for event in invocations {
+        match as_tuple(&event.value).filter(|(key, _)| !key.is_nil() && event.key.is_nil()) {
+            Some((_, value)) => has_read |= value.is_nil(),
             None => return false,
         }
     }
-    reads
+    has_read
 }
 
 /// Whether every read that was answered is a tuple of the key that it was asked with, or shows nothing.
-pub fn answers_with_tuples(history: &History) -> bool {
-    let mut asked: BTreeMap<u64, &Value> = BTreeMap::new();
+pub fn reads_return_tuples(history: &History) -> bool {
+    let mut open_invocations: BTreeMap<u64, &Value> = BTreeMap::new();
     history.events.iter().all(|event| {
         let Actor::Process(process) = event.process else { return true };
         if event.kind == Kind::Invoke {
-            asked.insert(process, &event.value);
+            open_invocations.insert(process, &event.value);
             return true;
         }
         let is_read = |value: &&&Value| matches!(value.as_list(), Some([_, Value::Nil]));
-        let Some([key, _]) = asked.remove(&process).as_ref().filter(is_read).and_then(|value| value.as_list()) else {
+        let Some([key, _]) =
+            open_invocations.remove(&process).as_ref().filter(is_read).and_then(|value| value.as_list())
+        else {
             return true;
         };
-        event.kind != Kind::Ok || event.value.is_nil() || tuple(&event.value).is_some_and(|(same, _)| same == key)
+        event.kind != Kind::Ok
+            || event.value.is_nil()
+            || as_tuple(&event.value).is_some_and(|(returned_key, _)| returned_key == key)
     })
 }
 
-fn tuple(value: &Value) -> Option<(&Value, &Value)> {
+fn as_tuple(value: &Value) -> Option<(&Value, &Value)> {
     match value.as_list() {
         Some([key, value]) => Some((key, value)),
         _ => None,
@@ -71,7 +77,7 @@ fn tuple(value: &Value) -> Option<(&Value, &Value)> {
 }
 
 fn move_key(event: &mut Event) {
-    if let Some((key, value)) = tuple(&event.value) {
+    if let Some((key, value)) = as_tuple(&event.value) {
         (event.key, event.value) = (key.clone(), value.clone());
     }
 }

@@ -3,16 +3,16 @@
 use std::io::{self, BufRead, Read};
 
 use super::FormatError;
-use super::unpack::{Unpacked, Unpacking};
-use super::utf16::{BIG_ENDIAN_MARK, LITTLE_ENDIAN_MARK, Utf16};
+use super::unpack::{DecompressionLimits, LimitedGzDecoder};
+use super::utf16::{BIG_ENDIAN_MARK, LITTLE_ENDIAN_MARK, Utf16Reader};
 
 pub(super) const CHUNK_BYTES: usize = 64 << 10;
 /// Brackets, quotes, what begins a comment or an escape, and the end of a line, which is counted.
-const SPECIAL: [bool; 256] = {
-    let (bytes, mut special, mut at) = (b"{}[]()\";\\\n", [false; 256], 0);
-    while at < bytes.len() {
-        special[bytes[at] as usize] = true;
-        at += 1;
+const IS_SPECIAL_BYTE: [bool; 256] = {
+    let (bytes, mut special, mut index) = (b"{}[]()\";\\\n", [false; 256], 0);
+    while index < bytes.len() {
+        special[bytes[index] as usize] = true;
+        index += 1;
     }
     special
 };
@@ -22,10 +22,10 @@ const GZIP_MAGIC: [u8; 2] = [0x1f, 0x8b];
 pub(super) struct Input<'r> {
     inner: Box<dyn Read + 'r>,
     chunk: Vec<u8>,
-    at: usize,
+    offset: usize,
     /// The line of the next byte, from 1.
     pub(super) line: u64,
-    record_bytes: usize,
+    max_record_bytes: usize,
 }
 
 /// How forms are written where there are no lines.
@@ -38,23 +38,23 @@ pub(super) enum Syntax {
 impl<'r> Input<'r> {
     pub(super) fn new(
         mut bytes: impl BufRead + 'r,
-        record_bytes: usize,
-        unpacking: Unpacking,
+        max_record_bytes: usize,
+        decompression_limits: DecompressionLimits,
     ) -> Result<Input<'r>, FormatError> {
         let mut magic = Vec::with_capacity(2);
-        bytes.by_ref().take(2).read_to_end(&mut magic).map_err(|error| unreadable(1, &error))?;
+        bytes.by_ref().take(2).read_to_end(&mut magic).map_err(|error| read_error(1, &error))?;
         let bytes = io::Cursor::new(magic.clone()).chain(bytes);
         let inner: Box<dyn Read + 'r> = match <[u8; 2]>::try_from(&magic[..]) {
-            Ok(GZIP_MAGIC) => Box::new(Unpacked::new(bytes, unpacking)),
-            Ok(LITTLE_ENDIAN_MARK) => Box::new(Utf16::new(bytes, u16::from_le_bytes)),
-            Ok(BIG_ENDIAN_MARK) => Box::new(Utf16::new(bytes, u16::from_be_bytes)),
+            Ok(GZIP_MAGIC) => Box::new(LimitedGzDecoder::new(bytes, decompression_limits)),
+            Ok(LITTLE_ENDIAN_MARK) => Box::new(Utf16Reader::new(bytes, u16::from_le_bytes)),
+            Ok(BIG_ENDIAN_MARK) => Box::new(Utf16Reader::new(bytes, u16::from_be_bytes)),
             _ => Box::new(bytes),
         };
-        Ok(Input { inner, chunk: Vec::new(), at: 0, line: 1, record_bytes })
+        Ok(Input { inner, chunk: Vec::new(), offset: 0, line: 1, max_record_bytes })
     }
 
-    pub(super) fn record_bytes(&self) -> usize {
-        self.record_bytes
+    pub(super) fn max_record_bytes(&self) -> usize {
+        self.max_record_bytes
     }
 
     /// The first bytes, up to 64 KiB, without taking them.
@@ -67,26 +67,26 @@ impl<'r> Input<'r> {
 
     /// Takes a byte order mark, if there is one: editors on Windows write it.
     pub(super) fn skip_byte_order_mark(&mut self) -> Result<(), FormatError> {
-        if self.prefix()?.starts_with(b"\xef\xbb\xbf") && self.at == 0 {
-            self.at = 3;
+        if self.prefix()?.starts_with(b"\xef\xbb\xbf") && self.offset == 0 {
+            self.offset = 3;
         }
         Ok(())
     }
 
     fn refill(&mut self) -> Result<bool, FormatError> {
         self.chunk.clear();
-        self.at = 0;
+        self.offset = 0;
         let limit = u64::try_from(CHUNK_BYTES).expect("a small constant");
         let read = self.inner.by_ref().take(limit).read_to_end(&mut self.chunk);
-        read.map(|read| read > 0).map_err(|error| unreadable(self.line, &error))
+        read.map(|read| read > 0).map_err(|error| read_error(self.line, &error))
     }
 
-    fn byte(&mut self) -> Result<Option<u8>, FormatError> {
-        if self.at == self.chunk.len() && !self.refill()? {
+    fn next_byte(&mut self) -> Result<Option<u8>, FormatError> {
+        if self.offset == self.chunk.len() && !self.refill()? {
             return Ok(None);
         }
-        let byte = self.chunk[self.at];
-        self.at += 1;
+        let byte = self.chunk[self.offset];
+        self.offset += 1;
         if byte == b'\n' {
             self.line += 1;
         }
@@ -96,18 +96,18 @@ impl<'r> Input<'r> {
     /// The next line, without its end, into `line`; false at the end of the file.
     pub(super) fn next_line(&mut self, line: &mut Vec<u8>) -> Result<bool, FormatError> {
         line.clear();
-        let mut any = false;
+        let mut has_data = false;
         loop {
-            if self.at == self.chunk.len() && !self.refill()? {
-                return Ok(any);
+            if self.offset == self.chunk.len() && !self.refill()? {
+                return Ok(has_data);
             }
-            any = true;
-            let rest = &self.chunk[self.at..];
+            has_data = true;
+            let rest = &self.chunk[self.offset..];
             let end = memchr::memchr(b'\n', rest);
             line.extend_from_slice(&rest[..end.unwrap_or(rest.len())]);
-            self.at += end.map_or(rest.len(), |end| end + 1);
-            if line.len() > self.record_bytes {
-                return Err(self.too_long(self.line));
+            self.offset += end.map_or(rest.len(), |end| end + 1);
+            if line.len() > self.max_record_bytes {
+                return Err(self.too_long_error(self.line));
             }
             if end.is_some() {
                 self.line += 1;
@@ -119,28 +119,35 @@ impl<'r> Input<'r> {
         }
     }
 
-    /// The next line, without its end, as [`next_line`](Input::next_line); put together in `whole` only if it is not at hand.
-    pub(super) fn line<'l>(&'l mut self, whole: &'l mut Vec<u8>) -> Result<Option<&'l [u8]>, FormatError> {
-        let begin = self.at;
-        let Some(length) = memchr::memchr(b'\n', &self.chunk[begin..]).filter(|length| *length <= self.record_bytes)
+    /// The next line, without its end, as [`next_line`](Input::next_line); put together in `scratch` only if it is not
+    /// at hand.
+    pub(super) fn next_line_borrowed<'l>(
+        &'l mut self,
+        scratch: &'l mut Vec<u8>,
+    ) -> Result<Option<&'l [u8]>, FormatError> {
+        let start = self.offset;
+        let Some(length) =
+            memchr::memchr(b'\n', &self.chunk[start..]).filter(|length| *length <= self.max_record_bytes)
         else {
-            return Ok(self.next_line(whole)?.then_some(whole));
+            return Ok(self.next_line(scratch)?.then_some(scratch));
         };
-        self.at += length + 1;
+        self.offset += length + 1;
         self.line += 1;
-        let line = &self.chunk[begin..begin + length];
+        let line = &self.chunk[start..start + length];
         Ok(Some(line.strip_suffix(b"\r").unwrap_or(line)))
     }
 
-    fn too_long(&self, line: u64) -> FormatError {
-        let reason =
-            format!("a line or operation is longer than {} bytes; raise the limit with --max-line", self.record_bytes);
+    fn too_long_error(&self, line: u64) -> FormatError {
+        let reason = format!(
+            "a line or operation is longer than {} bytes; raise the limit with --max-line",
+            self.max_record_bytes
+        );
         FormatError { line, reason }
     }
 
     /// The next byte that is no space or comment. The comma is space to EDN.
     pub(super) fn next_token(&mut self, syntax: Syntax) -> Result<Option<u8>, FormatError> {
-        while let Some(byte) = self.byte()? {
+        while let Some(byte) = self.next_byte()? {
             match byte {
                 b' ' | b'\t' | b'\r' | b'\n' | 0x0c => {}
                 b',' if syntax == Syntax::Edn => {}
@@ -152,22 +159,22 @@ impl<'r> Input<'r> {
     }
 
     fn skip_comment(&mut self) -> Result<(), FormatError> {
-        while !matches!(self.byte()?, None | Some(b'\n')) {}
+        while !matches!(self.next_byte()?, None | Some(b'\n')) {}
         Ok(())
     }
 
-    /// Copies the form that begins with `first`, which was just taken, up to the bracket that closes it.
-    pub(super) fn form(&mut self, first: u8, syntax: Syntax, form: &mut Vec<u8>) -> Result<(), FormatError> {
-        let begun = self.line;
+    /// Copies the form that begins with `first_byte`, which was just taken, up to the bracket that closes it.
+    pub(super) fn read_form(&mut self, first_byte: u8, syntax: Syntax, form: &mut Vec<u8>) -> Result<(), FormatError> {
+        let start_line = self.line;
         form.clear();
-        form.push(first);
-        let mut depth = usize::from(first == b'{');
+        form.push(first_byte);
+        let mut depth = usize::from(first_byte == b'{');
         loop {
-            self.copy_plain(form);
-            if form.len() > self.record_bytes {
-                return Err(self.too_long(begun));
+            self.copy_until_special(form);
+            if form.len() > self.max_record_bytes {
+                return Err(self.too_long_error(start_line));
             }
-            let Some(byte) = self.byte()? else { break };
+            let Some(byte) = self.next_byte()? else { break };
             form.push(byte);
             match byte {
                 b'{' | b'[' | b'(' => depth += 1,
@@ -185,53 +192,53 @@ impl<'r> Input<'r> {
                     form.push(b'\n');
                 }
                 // a character literal may be a bracket or a quote
-                b'\\' if syntax == Syntax::Edn => form.extend(self.byte()?),
+                b'\\' if syntax == Syntax::Edn => form.extend(self.next_byte()?),
                 _ => {}
             }
         }
-        Err(FormatError { line: begun, reason: "the file ends inside the operation that begins here".to_owned() })
+        Err(FormatError { line: start_line, reason: "the file ends inside the operation that begins here".to_owned() })
     }
 
     /// Copies what is at hand up to a byte that may mean something, in any syntax, inside of strings or outside.
-    fn copy_plain(&mut self, form: &mut Vec<u8>) {
-        let rest = &self.chunk[self.at..];
-        let plain = rest.iter().position(|&byte| SPECIAL[usize::from(byte)]).unwrap_or(rest.len());
-        form.extend_from_slice(&rest[..plain]);
-        self.at += plain;
+    fn copy_until_special(&mut self, form: &mut Vec<u8>) {
+        let rest = &self.chunk[self.offset..];
+        let len = rest.iter().position(|&byte| IS_SPECIAL_BYTE[usize::from(byte)]).unwrap_or(rest.len());
+        form.extend_from_slice(&rest[..len]);
+        self.offset += len;
     }
 
     fn copy_string(&mut self, form: &mut Vec<u8>) -> Result<(), FormatError> {
-        let begun = self.line;
+        let start_line = self.line;
         loop {
-            self.copy_plain(form);
-            if form.len() > self.record_bytes {
-                return Err(self.too_long(begun));
+            self.copy_until_special(form);
+            if form.len() > self.max_record_bytes {
+                return Err(self.too_long_error(start_line));
             }
-            let Some(byte) = self.byte()? else { break };
+            let Some(byte) = self.next_byte()? else { break };
             form.push(byte);
             match byte {
                 b'"' => return Ok(()),
-                b'\\' => form.extend(self.byte()?),
+                b'\\' => form.extend(self.next_byte()?),
                 _ => {}
             }
         }
-        Err(FormatError { line: begun, reason: "the file ends inside the string that begins here".to_owned() })
+        Err(FormatError { line: start_line, reason: "the file ends inside the string that begins here".to_owned() })
     }
 }
 
 impl Read for Input<'_> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        if self.at == self.chunk.len() && !self.refill().map_err(|error| io::Error::other(error.reason))? {
+        if self.offset == self.chunk.len() && !self.refill().map_err(|error| io::Error::other(error.reason))? {
             return Ok(0);
         }
-        let taken = buffer.len().min(self.chunk.len() - self.at);
-        buffer[..taken].copy_from_slice(&self.chunk[self.at..self.at + taken]);
-        self.at += taken;
-        Ok(taken)
+        let len = buffer.len().min(self.chunk.len() - self.offset);
+        buffer[..len].copy_from_slice(&self.chunk[self.offset..self.offset + len]);
+        self.offset += len;
+        Ok(len)
     }
 }
 
-fn unreadable(line: u64, error: &io::Error) -> FormatError {
+fn read_error(line: u64, error: &io::Error) -> FormatError {
     FormatError { line, reason: format!("cannot read the file: {error}") }
 }
 
@@ -240,8 +247,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_line_past_the_limit_is_an_error_that_names_its_line() {
-        let mut input = Input::new(&b"short\nmuch too long\n"[..], 8, Unpacking::default()).unwrap();
+    fn reports_the_line_number_of_an_overlong_line() {
+        let mut input = Input::new(&b"short\nmuch too long\n"[..], 8, DecompressionLimits::default()).unwrap();
         let mut line = Vec::new();
         assert!(input.next_line(&mut line).unwrap());
         assert_eq!(line, b"short");
@@ -249,11 +256,12 @@ mod tests {
     }
 
     #[test]
-    fn a_form_ends_at_its_own_bracket() {
-        let mut input = Input::new(&b"{:a \"}\" :b \\} ; }\n :c [1]} {:d 1}"[..], 100, Unpacking::default()).unwrap();
+    fn form_ends_at_its_matching_bracket() {
+        let mut input =
+            Input::new(&b"{:a \"}\" :b \\} ; }\n :c [1]} {:d 1}"[..], 100, DecompressionLimits::default()).unwrap();
         let mut form = Vec::new();
         let first = input.next_token(Syntax::Edn).unwrap().unwrap();
-        input.form(first, Syntax::Edn, &mut form).unwrap();
+        input.read_form(first, Syntax::Edn, &mut form).unwrap();
         assert_eq!(form, b"{:a \"}\" :b \\} \n :c [1]}");
     }
 }

@@ -11,31 +11,31 @@
 use std::collections::BTreeMap;
 
 use super::FormatError;
-use super::cursor::{Cursor, Problem, Shared, located, utf8};
+use super::cursor::{Cursor, ParseError, ReadContext, decode_utf8, to_format_error};
 use super::edn_value;
 use super::fields::Fields;
 use super::input::Input;
-use super::own::kind;
+use super::native::parse_kind;
 use super::third_party::Importer;
 use crate::{History, Kind, Value};
 
 /// The parts of a line that logs an operation.
-pub(super) struct Logged<'t> {
+pub(super) struct LogLine<'t> {
     /// Whether no logger's name stands before it, as in `history.txt`.
-    bare: bool,
+    is_bare: bool,
     process: &'t str,
     kind: Kind,
     f: &'t str,
     rest: &'t str,
 }
 
-pub(super) fn read(input: &mut Input<'_>, shared: &mut Shared) -> Result<(History, Vec<String>), FormatError> {
-    let mut importer = Importer::of_jepsen();
+pub(super) fn read(input: &mut Input<'_>, shared: &mut ReadContext) -> Result<(History, Vec<String>), FormatError> {
+    let mut importer = Importer::for_jepsen();
     let mut record = Vec::new();
     let mut open = BTreeMap::new();
-    let mut others = 0_u64;
+    let mut ignored_lines = 0_u64;
     // a console log ends with Knossos' report, which shows pending operations in the shape of `history.txt`
-    let mut console = false;
+    let mut is_console_log = false;
     input.skip_byte_order_mark()?;
     loop {
         let line = input.line;
@@ -44,21 +44,22 @@ pub(super) fn read(input: &mut Input<'_>, shared: &mut Shared) -> Result<(Histor
         }
         // the noise may be in any encoding
         let lossy = String::from_utf8_lossy(&record);
-        let operation = logged(&lossy).filter(|found| !(found.bare && console));
-        console |= lossy.contains("jepsen.");
+        let operation = parse_log_line(&lossy).filter(|parsed_line| !(parsed_line.is_bare && is_console_log));
+        is_console_log |= lossy.contains("jepsen.");
         match operation {
             Some(_) => {
-                let text = utf8(&record, line)?;
-                let parts = logged(text).expect("valid text is unchanged");
-                let fields = fields(&parts, &mut open, shared).map_err(|problem| located(problem, "", line))?;
+                let text = decode_utf8(&record, line)?;
+                let parts = parse_log_line(text).expect("valid text is unchanged");
+                let fields = parse_fields(&parts, &mut open, shared)
+                    .map_err(|parse_error| to_format_error(parse_error, "", line))?;
                 importer.push(fields, line, shared).map_err(|reason| FormatError { line, reason })?;
             }
             None if lossy.trim().is_empty() => {}
-            None => others += 1,
+            None => ignored_lines += 1,
         }
     }
-    if others > 0 {
-        importer.warn(format!("ignored {others} lines that do not log an operation"));
+    if ignored_lines > 0 {
+        importer.warn(format!("ignored {ignored_lines} lines that do not log an operation"));
     }
     importer.finish(shared)
 }
@@ -67,53 +68,57 @@ pub(super) fn read(input: &mut Input<'_>, shared: &mut Shared) -> Result<(Histor
 const LOGGERS: [&str; 2] = ["jepsen.util", "jepsen.print"];
 
 /// The operation that a line logs.
-pub(super) fn logged(line: &str) -> Option<Logged<'_>> {
+pub(super) fn parse_log_line(line: &str) -> Option<LogLine<'_>> {
     let logger = LOGGERS.iter().find_map(|logger| line.split_once(logger));
-    let (tail, bare) = match logger {
-        Some((_, tail)) => (after_logger(tail), false),
+    let (tail, is_bare) = match logger {
+        Some((_, tail)) => (strip_logger_suffix(tail), false),
         None => (line, true),
     };
-    let (process, tail) = word(tail)?;
-    let (kind_name, tail) = word(tail)?;
-    let kind = kind(kind_name.strip_prefix(':')?)?;
-    let (f, rest) = word(tail)?;
+    let (process, tail) = split_first_token(tail)?;
+    let (kind_name, tail) = split_first_token(tail)?;
+    let kind = parse_kind(kind_name.strip_prefix(':')?)?;
+    let (f, rest) = split_first_token(tail)?;
     let f = f.strip_prefix(':').or_else(|| f.strip_prefix('"')?.strip_suffix('"'))?;
-    Some(Logged { bare, process, kind, f, rest: rest.trim() })
+    Some(LogLine { is_bare, process, kind, f, rest: rest.trim() })
 }
 
 /// What follows the logger's name and, in some ages, ` - `, `:` and `[ time ]`.
-fn after_logger(tail: &str) -> &str {
+fn strip_logger_suffix(tail: &str) -> &str {
     let tail = tail.trim_start();
     let tail = tail.strip_prefix(['-', ':']).unwrap_or(tail).trim_start();
-    tail.strip_prefix('[').and_then(|timed| timed.split_once(']')).map_or(tail, |(_, tail)| tail)
+    tail.strip_prefix('[').and_then(|after_bracket| after_bracket.split_once(']')).map_or(tail, |(_, tail)| tail)
 }
 
-fn word(text: &str) -> Option<(&str, &str)> {
+fn split_first_token(text: &str) -> Option<(&str, &str)> {
     let text = text.trim_start();
     let end = text.find(char::is_whitespace).unwrap_or(text.len());
     (end > 0).then(|| text.split_at(end))
 }
 
-fn fields(line: &Logged<'_>, open: &mut BTreeMap<u64, Value>, shared: &mut Shared) -> Result<Fields, Problem> {
-    let number = line.process.parse::<u64>().ok();
-    let process = match number {
+fn parse_fields(
+    line: &LogLine<'_>,
+    open: &mut BTreeMap<u64, Value>,
+    shared: &mut ReadContext,
+) -> Result<Fields, ParseError> {
+    let process_number = line.process.parse::<u64>().ok();
+    let process = match process_number {
         Some(n) => i64::try_from(n).map_or_else(|_| Value::Number(line.process.into()), Value::Int),
-        None => Value::Text(shared.text(line.process.trim_start_matches(':'))),
+        None => Value::Text(shared.intern(line.process.trim_start_matches(':'))),
     };
-    let (mut value, mut error) = match value_and_error(line.rest, shared) {
+    let (mut value, mut error) = match parse_value_and_error(line.rest, shared) {
         Ok(parts) => parts,
         // what the nemesis did is for people, and errors need not be EDN
-        Err(_) if number.is_none() || matches!(line.kind, Kind::Fail | Kind::Info) => {
-            (Value::Text(shared.text(line.rest)), Value::Nil)
+        Err(_) if process_number.is_none() || matches!(line.kind, Kind::Fail | Kind::Info) => {
+            (Value::Text(shared.intern(line.rest)), Value::Nil)
         }
-        Err(problem) => return Err(problem),
+        Err(parse_error) => return Err(parse_error),
     };
-    if let Some(number) = number {
+    if let Some(process_number) = process_number {
         match line.kind {
-            Kind::Invoke => drop(open.insert(number, value.clone())),
-            Kind::Ok => drop(open.remove(&number)),
+            Kind::Invoke => drop(open.insert(process_number, value.clone())),
+            Kind::Ok => drop(open.remove(&process_number)),
             Kind::Fail | Kind::Info => {
-                if let Some(argument) = open.remove(&number) {
+                if let Some(argument) = open.remove(&process_number) {
                     if error.is_nil() && value != argument {
                         error = value;
                     }
@@ -122,28 +127,28 @@ fn fields(line: &Logged<'_>, open: &mut BTreeMap<u64, Value>, shared: &mut Share
             }
         }
     }
-    let kind = Value::Text(shared.text(super::own::kind_name(line.kind)));
-    let f = Value::Text(shared.text(line.f));
+    let kind = Value::Text(shared.intern(super::native::kind_name(line.kind)));
+    let f = Value::Text(shared.intern(line.f));
     Ok(Fields { kind, process, f, value, error, ..Fields::default() })
 }
 
 /// The value, and what follows it.
-fn value_and_error(rest: &str, shared: &mut Shared) -> Result<(Value, Value), Problem> {
-    let mut c = Cursor::new(rest, shared);
-    edn_value::skip_space(&mut c)?;
-    if c.peek().is_none() {
+fn parse_value_and_error(rest: &str, shared: &mut ReadContext) -> Result<(Value, Value), ParseError> {
+    let mut cursor = Cursor::new(rest, shared);
+    edn_value::skip_whitespace(&mut cursor)?;
+    if cursor.peek().is_none() {
         return Ok((Value::Nil, Value::Nil));
     }
-    let value = edn_value::value(&mut c)?;
-    edn_value::skip_space(&mut c)?;
-    let begin = c.at;
-    if c.peek().is_none() {
+    let value = edn_value::parse_value(&mut cursor)?;
+    edn_value::skip_whitespace(&mut cursor)?;
+    let error_start = cursor.offset;
+    if cursor.peek().is_none() {
         return Ok((value, Value::Nil));
     }
-    let error = edn_value::value(&mut c);
-    edn_value::skip_space(&mut c)?;
+    let error = edn_value::parse_value(&mut cursor);
+    edn_value::skip_whitespace(&mut cursor)?;
     match error {
-        Ok(error) if c.peek().is_none() => Ok((value, error)),
-        _ => c.text_value(&rest[begin..]).map(|error| (value, error)),
+        Ok(error) if cursor.peek().is_none() => Ok((value, error)),
+        _ => cursor.text_value(&rest[error_start..]).map(|error| (value, error)),
     }
 }

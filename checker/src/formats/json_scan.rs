@@ -4,26 +4,26 @@ use super::FormatError;
 use super::input::{Input, Syntax};
 
 /// Under these names a history stands inside another object.
-pub(super) const HISTORIES: [&str; 5] = ["history", "operations", "ops", "events", "entries"];
+pub(super) const HISTORY_FIELD_NAMES: [&str; 5] = ["history", "operations", "ops", "events", "entries"];
 
 /// The names in the first object of `text`, as far as it is there, each with the first byte of its value.
-pub(super) fn members(text: &str) -> Vec<(&str, u8)> {
+pub(super) fn top_level_fields(text: &str) -> Vec<(&str, u8)> {
     let bytes = text.as_bytes();
-    let (mut members, mut depth, mut at) = (Vec::new(), 0_u64, 0);
-    while let Some(byte) = bytes.get(at) {
-        at += 1;
+    let (mut members, mut depth, mut offset) = (Vec::new(), 0_u64, 0);
+    while let Some(byte) = bytes.get(offset) {
+        offset += 1;
         match byte {
             b'{' | b'[' => depth += 1,
             b'}' | b']' if depth <= 1 => break,
             b'}' | b']' => depth -= 1,
             b'"' => {
-                let begin = at;
-                while !matches!(bytes.get(at), None | Some(b'"')) {
-                    at += 1 + usize::from(bytes[at] == b'\\');
+                let start = offset;
+                while !matches!(bytes.get(offset), None | Some(b'"')) {
+                    offset += 1 + usize::from(bytes[offset] == b'\\');
                 }
-                let name = text.get(begin..at).unwrap_or_default();
-                at += 1;
-                let rest = text.get(at..).unwrap_or_default().trim_start();
+                let name = text.get(start..offset).unwrap_or_default();
+                offset += 1;
+                let rest = text.get(offset..).unwrap_or_default().trim_start();
                 if let (1, Some(value)) = (depth, rest.strip_prefix(':')) {
                     members.push((name, value.trim_start().as_bytes().first().copied().unwrap_or(0)));
                 }
@@ -47,9 +47,9 @@ pub(super) fn find_array(input: &mut Input<'_>, names: &[&'static str]) -> Resul
             return fail(input, "expected `:`");
         }
         let first = input.next_token(Syntax::Json)?;
-        let found = names.iter().copied().find(|known| known.as_bytes() == name.to_ascii_lowercase());
-        if let (Some(b'['), Some(found)) = (first, found) {
-            return Ok(found);
+        let matched_name = names.iter().copied().find(|candidate| candidate.as_bytes() == name.to_ascii_lowercase());
+        if let (Some(b'['), Some(matched_name)) = (first, matched_name) {
+            return Ok(matched_name);
         }
         skip_value(input, first, &mut name)?;
     }

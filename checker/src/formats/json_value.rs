@@ -7,108 +7,115 @@
 use std::borrow::Cow;
 use std::io::{self, Write};
 
-use super::cursor::{Cursor, Problem};
+use super::cursor::{Cursor, ParseError};
 use crate::Value;
-use crate::excerpt::shortened;
+use crate::excerpt::truncate_for_display;
 
-const MAP: &str = "$map";
-const NUMBER: &str = "$number";
+const MAP_ESCAPE_KEY: &str = "$map";
+const NUMBER_ESCAPE_KEY: &str = "$number";
 
-fn skip_space(c: &mut Cursor<'_, '_>) {
-    c.take_while(|byte| matches!(byte, b' ' | b'\t' | b'\r' | b'\n'));
+fn skip_whitespace(cursor: &mut Cursor<'_, '_>) {
+    cursor.take_while(|byte| matches!(byte, b' ' | b'\t' | b'\r' | b'\n'));
 }
 
 /// The next value; space around it is taken.
-pub(super) fn value(c: &mut Cursor<'_, '_>) -> Result<Value, Problem> {
-    skip_space(c);
-    let value = match c.peek() {
-        Some(b'{') => object(c)?,
-        Some(b'[') => array(c)?,
+pub(super) fn parse_value(cursor: &mut Cursor<'_, '_>) -> Result<Value, ParseError> {
+    skip_whitespace(cursor);
+    let value = match cursor.peek() {
+        Some(b'{') => parse_object(cursor)?,
+        Some(b'[') => parse_array(cursor)?,
         Some(b'"') => {
-            let text = string(c)?;
-            c.text_value(&text)?
+            let text = parse_string(cursor)?;
+            cursor.text_value(&text)?
         }
-        Some(b'-' | b'0'..=b'9') => number(c)?,
-        _ => word(c)?,
+        Some(b'-' | b'0'..=b'9') => parse_number(cursor)?,
+        _ => parse_literal(cursor)?,
     };
-    skip_space(c);
+    skip_whitespace(cursor);
     Ok(value)
 }
 
 /// The one value that fills the whole text.
-pub(super) fn only_value(c: &mut Cursor<'_, '_>) -> Result<Value, Problem> {
-    let value = value(c)?;
-    end(c)?;
+pub(super) fn parse_single_value(cursor: &mut Cursor<'_, '_>) -> Result<Value, ParseError> {
+    let value = parse_value(cursor)?;
+    expect_end(cursor)?;
     Ok(value)
 }
 
 /// Nothing may follow.
-pub(super) fn end(c: &Cursor<'_, '_>) -> Result<(), Problem> {
-    if c.peek().is_none() { Ok(()) } else { c.fail(format!("expected the end of the value, found {}", c.found())) }
+pub(super) fn expect_end(cursor: &Cursor<'_, '_>) -> Result<(), ParseError> {
+    if cursor.peek().is_none() {
+        Ok(())
+    } else {
+        cursor.fail(format!("expected the end of the value, found {}", cursor.describe_next()))
+    }
 }
 
-fn word(c: &mut Cursor<'_, '_>) -> Result<Value, Problem> {
-    for (word, value) in [("null", Value::Nil), ("true", Value::Bool(true)), ("false", Value::Bool(false))] {
-        if c.rest().starts_with(word.as_bytes()) {
-            c.at += word.len();
+fn parse_literal(cursor: &mut Cursor<'_, '_>) -> Result<Value, ParseError> {
+    for (literal, value) in [("null", Value::Nil), ("true", Value::Bool(true)), ("false", Value::Bool(false))] {
+        if cursor.rest().starts_with(literal.as_bytes()) {
+            cursor.offset += literal.len();
             return Ok(value);
         }
     }
-    if let Some(call) = CALLS.iter().find(|call| !c.escapes && c.rest().starts_with(call.as_bytes())) {
-        c.at += call.len();
-        c.enter()?;
-        let inner = value(c)?;
-        c.leave();
-        if c.peek() == Some(b')') {
-            c.at += 1;
-            let number = inner.as_text().filter(|_| call.starts_with("Number") || *call == "Long(");
+    if let Some(constructor) = MONGO_SHELL_CONSTRUCTORS
+        .iter()
+        .find(|constructor| !cursor.decode_escapes && cursor.rest().starts_with(constructor.as_bytes()))
+    {
+        cursor.offset += constructor.len();
+        cursor.enter_nested()?;
+        let inner = parse_value(cursor)?;
+        cursor.leave_nested();
+        if cursor.peek() == Some(b')') {
+            cursor.offset += 1;
+            let number = inner.as_text().filter(|_| constructor.starts_with("Number") || *constructor == "Long(");
             return Ok(number.and_then(|text| text.parse().ok()).map_or(inner, Value::Int));
         }
     }
-    c.fail(format!("expected a JSON value, found {}", c.found()))
+    cursor.fail(format!("expected a JSON value, found {}", cursor.describe_next()))
 }
 
-fn array(c: &mut Cursor<'_, '_>) -> Result<Value, Problem> {
+fn parse_array(cursor: &mut Cursor<'_, '_>) -> Result<Value, ParseError> {
     let mut items = Vec::new();
-    sequence(c, b']', |c| {
-        c.spend_item()?;
-        items.push(value(c)?);
+    parse_sequence(cursor, b']', |cursor| {
+        cursor.charge_list_item()?;
+        items.push(parse_value(cursor)?);
         Ok(())
     })?;
-    c.list_value(items)
+    cursor.list_value(items)
 }
 
-fn object(c: &mut Cursor<'_, '_>) -> Result<Value, Problem> {
+fn parse_object(cursor: &mut Cursor<'_, '_>) -> Result<Value, ParseError> {
     let mut entries = Vec::new();
-    members(c, |c, key| {
-        c.spend_entry()?;
-        let key = c.text_value(key)?;
-        entries.push((key, value(c)?));
+    for_each_member(cursor, |cursor, key| {
+        cursor.charge_map_entry()?;
+        let key = cursor.text_value(key)?;
+        entries.push((key, parse_value(cursor)?));
         Ok(())
     })?;
-    if !c.escapes
+    if !cursor.decode_escapes
         && let [(name, value)] = &entries[..]
-        && let Some(value) = of_mongodb(name, value)
+        && let Some(value) = unwrap_extended_json(name, value)
     {
         return Ok(value);
     }
-    if c.escapes && entries.len() == 1 {
+    if cursor.decode_escapes && entries.len() == 1 {
         match entries[0].0.as_text() {
-            Some(MAP) => return escaped_map(c, &entries[0].1),
-            Some(NUMBER) => return escaped_number(c, &entries[0].1),
+            Some(MAP_ESCAPE_KEY) => return decode_escaped_map(cursor, &entries[0].1),
+            Some(NUMBER_ESCAPE_KEY) => return decode_escaped_number(cursor, &entries[0].1),
             _ => {}
         }
     }
-    c.map_value(entries)
+    cursor.map_value(entries)
 }
 
 /// What `MongoDB`'s extended JSON writes as an object with the name of a type.
-fn of_mongodb(name: &Value, value: &Value) -> Option<Value> {
+fn unwrap_extended_json(name: &Value, value: &Value) -> Option<Value> {
     match name.as_text()?.strip_prefix('$')? {
         "date" | "oid" | "uuid" => Some(value.clone()),
         "numberLong" | "numberInt" => value.as_text()?.parse().ok().map(Value::Int),
         "numberDouble" | "numberDecimal" => {
-            let number = value.as_text().filter(|text| is_number(text).is_some())?;
+            let number = value.as_text().filter(|text| classify_number(text).is_some())?;
             Some(number.parse().map_or_else(|_| Value::Number(number.into()), Value::Int))
         }
         _ => None,
@@ -116,145 +123,156 @@ fn of_mongodb(name: &Value, value: &Value) -> Option<Value> {
 }
 
 /// The same as `MongoDB`'s shell writes it.
-const CALLS: [&str; 8] =
+const MONGO_SHELL_CONSTRUCTORS: [&str; 8] =
     ["ISODate(", "new Date(", "NumberLong(", "NumberInt(", "NumberDecimal(", "ObjectId(", "UUID(", "Long("];
 
-fn escaped_map(c: &mut Cursor<'_, '_>, pairs: &Value) -> Result<Value, Problem> {
+fn decode_escaped_map(cursor: &mut Cursor<'_, '_>, pairs: &Value) -> Result<Value, ParseError> {
     let pair = |pair: &Value| match pair.as_list() {
         Some([key, value]) => Some((key.clone(), value.clone())),
         _ => None,
     };
     match pairs.as_list().and_then(|pairs| pairs.iter().map(pair).collect()) {
-        Some(entries) => c.map_value(entries),
-        None => c.fail("`$map` needs an array of [key,value] pairs"),
+        Some(entries) => cursor.map_value(entries),
+        None => cursor.fail("`$map` needs an array of [key,value] pairs"),
     }
 }
 
-fn escaped_number(c: &Cursor<'_, '_>, number: &Value) -> Result<Value, Problem> {
+fn decode_escaped_number(cursor: &Cursor<'_, '_>, number: &Value) -> Result<Value, ParseError> {
     match number {
         Value::Text(number) => Ok(Value::Number(number.clone())),
-        _ => c.fail("`$number` needs a string"),
+        _ => cursor.fail("`$number` needs a string"),
     }
 }
 
-/// Takes the members of an object, calling `member` with each name when its value is next.
-pub(super) fn members<'t, 's>(
-    c: &mut Cursor<'t, 's>,
-    mut member: impl FnMut(&mut Cursor<'t, 's>, &str) -> Result<(), Problem>,
-) -> Result<(), Problem> {
-    if c.peek() != Some(b'{') {
-        return c.fail(format!("expected `{{`, found {}", c.found()));
+/// Takes the members of an object, calling `on_member` with each name when its value is next.
+pub(super) fn for_each_member<'t, 's>(
+    cursor: &mut Cursor<'t, 's>,
+    mut on_member: impl FnMut(&mut Cursor<'t, 's>, &str) -> Result<(), ParseError>,
+) -> Result<(), ParseError> {
+    if cursor.peek() != Some(b'{') {
+        return cursor.fail(format!("expected `{{`, found {}", cursor.describe_next()));
     }
-    sequence(c, b'}', |c| {
-        let name = string(c)?;
-        skip_space(c);
-        if c.peek() != Some(b':') {
-            return c.fail(format!("expected `:`, found {}", c.found()));
+    parse_sequence(cursor, b'}', |cursor| {
+        let name = parse_string(cursor)?;
+        skip_whitespace(cursor);
+        if cursor.peek() != Some(b':') {
+            return cursor.fail(format!("expected `:`, found {}", cursor.describe_next()));
         }
-        c.at += 1;
-        member(c, &name)
+        cursor.offset += 1;
+        on_member(cursor, &name)
     })
 }
 
-fn sequence<'t, 's>(
-    c: &mut Cursor<'t, 's>,
-    close: u8,
-    mut item: impl FnMut(&mut Cursor<'t, 's>) -> Result<(), Problem>,
-) -> Result<(), Problem> {
-    c.at += 1;
-    c.enter()?;
-    skip_space(c);
-    if c.peek() != Some(close) {
+fn parse_sequence<'t, 's>(
+    cursor: &mut Cursor<'t, 's>,
+    closing_bracket: u8,
+    mut parse_item: impl FnMut(&mut Cursor<'t, 's>) -> Result<(), ParseError>,
+) -> Result<(), ParseError> {
+    cursor.offset += 1;
+    cursor.enter_nested()?;
+    skip_whitespace(cursor);
+    if cursor.peek() != Some(closing_bracket) {
         loop {
-            skip_space(c);
-            item(c)?;
-            skip_space(c);
-            match c.peek() {
-                Some(b',') => c.at += 1,
-                Some(byte) if byte == close => break,
-                _ => return c.fail(format!("expected `,` or `{}`, found {}", char::from(close), c.found())),
+            skip_whitespace(cursor);
+            parse_item(cursor)?;
+            skip_whitespace(cursor);
+            match cursor.peek() {
+                Some(b',') => cursor.offset += 1,
+                Some(byte) if byte == closing_bracket => break,
+                _ => {
+                    return cursor.fail(format!(
+                        "expected `,` or `{}`, found {}",
+                        char::from(closing_bracket),
+                        cursor.describe_next()
+                    ));
+                }
             }
         }
     }
-    c.at += 1;
-    c.leave();
+    cursor.offset += 1;
+    cursor.leave_nested();
     Ok(())
 }
 
-fn number(c: &mut Cursor<'_, '_>) -> Result<Value, Problem> {
-    if let Some(n) = c.take_plain_int(|byte| matches!(byte, b'0'..=b'9' | b'+' | b'-' | b'.' | b'e' | b'E')) {
+fn parse_number(cursor: &mut Cursor<'_, '_>) -> Result<Value, ParseError> {
+    if let Some(n) = cursor.take_simple_int(|byte| matches!(byte, b'0'..=b'9' | b'+' | b'-' | b'.' | b'e' | b'E')) {
         return Ok(Value::Int(n));
     }
-    let begin = c.at;
-    let token = c.take_while(|byte| matches!(byte, b'0'..=b'9' | b'+' | b'-' | b'.' | b'e' | b'E'));
-    let Some(whole) = is_number(token) else {
-        return Err(Problem { at: begin, reason: format!("`{}` is not a valid JSON number", shortened(token)) });
+    let start = cursor.offset;
+    let token = cursor.take_while(|byte| matches!(byte, b'0'..=b'9' | b'+' | b'-' | b'.' | b'e' | b'E'));
+    let Some(is_integer) = classify_number(token) else {
+        return Err(ParseError {
+            offset: start,
+            reason: format!("`{}` is not a valid JSON number", truncate_for_display(token)),
+        });
     };
     // Others' writers have one kind of number, and write 1 or 1.0 for the same.
-    let (written, whole) = match token.split_once('.') {
-        Some((written, zeros)) if !c.escapes && zeros.bytes().all(|digit| digit == b'0') => (written, true),
-        _ => (token, whole),
+    let (number_text, is_integer) = match token.split_once('.') {
+        Some((number_text, zeros)) if !cursor.decode_escapes && zeros.bytes().all(|digit| digit == b'0') => {
+            (number_text, true)
+        }
+        _ => (token, is_integer),
     };
-    match written.parse() {
-        Ok(n) if whole => Ok(Value::Int(n)),
+    match number_text.parse() {
+        Ok(n) if is_integer => Ok(Value::Int(n)),
         _ => {
-            c.spend(token.len())?;
-            Ok(Value::Number(c.shared.text(token)))
+            cursor.charge_memory(token.len())?;
+            Ok(Value::Number(cursor.shared.intern(token)))
         }
     }
 }
 
 /// Whether this is a JSON number, and if so whether a whole one.
-fn is_number(token: &str) -> Option<bool> {
-    let digits = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
+fn classify_number(token: &str) -> Option<bool> {
+    let is_digits = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
     let (mantissa, exponent) = match token.split_once(['e', 'E']) {
         Some((mantissa, exponent)) => (mantissa, Some(exponent.strip_prefix(['+', '-']).unwrap_or(exponent))),
         None => (token, None),
     };
-    let (whole, fraction) = match mantissa.split_once('.') {
-        Some((whole, fraction)) => (whole, Some(fraction)),
+    let (integer_part, fraction) = match mantissa.split_once('.') {
+        Some((integer_part, fraction)) => (integer_part, Some(fraction)),
         None => (mantissa, None),
     };
-    let whole = whole.strip_prefix('-').unwrap_or(whole);
-    let fine = digits(whole)
-        && (whole == "0" || !whole.starts_with('0'))
-        && fraction.is_none_or(digits)
-        && exponent.is_none_or(digits);
-    fine.then_some(fraction.is_none() && exponent.is_none())
+    let integer_part = integer_part.strip_prefix('-').unwrap_or(integer_part);
+    let is_valid = is_digits(integer_part)
+        && (integer_part == "0" || !integer_part.starts_with('0'))
+        && fraction.is_none_or(is_digits)
+        && exponent.is_none_or(is_digits);
+    is_valid.then_some(fraction.is_none() && exponent.is_none())
 }
 
 /// The string that begins here.
-pub(super) fn string<'t>(c: &mut Cursor<'t, '_>) -> Result<Cow<'t, str>, Problem> {
-    if c.peek() != Some(b'"') {
-        return c.fail(format!("expected `\"`, found {}", c.found()));
+pub(super) fn parse_string<'t>(cursor: &mut Cursor<'t, '_>) -> Result<Cow<'t, str>, ParseError> {
+    if cursor.peek() != Some(b'"') {
+        return cursor.fail(format!("expected `\"`, found {}", cursor.describe_next()));
     }
-    c.at += 1;
-    let mut whole = Cow::Borrowed("");
+    cursor.offset += 1;
+    let mut text = Cow::Borrowed("");
     loop {
-        let part = c.take_while(|byte| !matches!(byte, b'"' | b'\\' | 0..=0x1f));
-        if whole.is_empty() {
-            whole = Cow::Borrowed(part);
+        let part = cursor.take_while(|byte| !matches!(byte, b'"' | b'\\' | 0..=0x1f));
+        if text.is_empty() {
+            text = Cow::Borrowed(part);
         } else {
-            whole.to_mut().push_str(part);
+            text.to_mut().push_str(part);
         }
-        match c.peek() {
+        match cursor.peek() {
             Some(b'"') => {
-                c.at += 1;
-                return Ok(whole);
+                cursor.offset += 1;
+                return Ok(text);
             }
             Some(b'\\') => {
-                let escaped = escape(c)?;
-                whole.to_mut().push(escaped);
+                let escaped = parse_escape(cursor)?;
+                text.to_mut().push(escaped);
             }
-            None => return c.fail("unterminated string"),
-            Some(_) => return c.fail("unescaped control character in a string"),
+            None => return cursor.fail("unterminated string"),
+            Some(_) => return cursor.fail("unescaped control character in a string"),
         }
     }
 }
 
-fn escape(c: &mut Cursor<'_, '_>) -> Result<char, Problem> {
-    c.at += 1;
-    let named = match c.peek() {
+fn parse_escape(cursor: &mut Cursor<'_, '_>) -> Result<char, ParseError> {
+    cursor.offset += 1;
+    let decoded = match cursor.peek() {
         Some(byte @ (b'"' | b'\\' | b'/')) => char::from(byte),
         Some(b'b') => '\u{8}',
         Some(b'f') => '\u{c}',
@@ -262,22 +280,22 @@ fn escape(c: &mut Cursor<'_, '_>) -> Result<char, Problem> {
         Some(b'r') => '\r',
         Some(b't') => '\t',
         Some(b'u') => {
-            c.at += 1;
-            return unicode(c);
+            cursor.offset += 1;
+            return parse_unicode_escape(cursor);
         }
-        _ => return c.fail(format!("invalid escape: `\\` followed by {}", c.found())),
+        _ => return cursor.fail(format!("invalid escape: `\\` followed by {}", cursor.describe_next())),
     };
-    c.at += 1;
-    Ok(named)
+    cursor.offset += 1;
+    Ok(decoded)
 }
 
 /// The character whose four hexadecimal digits come next; a pair of surrogates is one character.
-pub(super) fn unicode(c: &mut Cursor<'_, '_>) -> Result<char, Problem> {
-    let high = hex4(c)?;
+pub(super) fn parse_unicode_escape(c: &mut Cursor<'_, '_>) -> Result<char, ParseError> {
+    let high = parse_hex4(c)?;
     let mut code = u32::from(high);
     if (0xd800..0xdc00).contains(&high) && c.rest().starts_with(b"\\u") {
-        c.at += 2;
-        let low = u32::from(hex4(c)?);
+        c.offset += 2;
+        let low = u32::from(parse_hex4(c)?);
         // anything else overflows into what is no character
         code = if (0xdc00..0xe000).contains(&low) { 0x1_0000 + ((code - 0xd800) << 10) + (low - 0xdc00) } else { code };
     }
@@ -287,12 +305,12 @@ pub(super) fn unicode(c: &mut Cursor<'_, '_>) -> Result<char, Problem> {
     }
 }
 
-fn hex4(c: &mut Cursor<'_, '_>) -> Result<u16, Problem> {
-    let digits = c.rest().get(..4).filter(|digits| digits.iter().all(u8::is_ascii_hexdigit));
+fn parse_hex4(cursor: &mut Cursor<'_, '_>) -> Result<u16, ParseError> {
+    let digits = cursor.rest().get(..4).filter(|digits| digits.iter().all(u8::is_ascii_hexdigit));
     let Some(digits) = digits.and_then(|digits| std::str::from_utf8(digits).ok()) else {
-        return c.fail("`\\u` needs four hexadecimal digits");
+        return cursor.fail("`\\u` needs four hexadecimal digits");
     };
-    c.at += 4;
+    cursor.offset += 4;
     Ok(u16::from_str_radix(digits, 16).expect("four hexadecimal digits fit"))
 }
 
@@ -319,20 +337,20 @@ pub(super) fn write(out: &mut impl Write, value: &Value) -> io::Result<()> {
         }
         Value::Map(entries) => {
             let mut names = entries.keys().map(Value::as_text);
-            let escape = match entries.len() {
-                1 => matches!(names.next().flatten(), None | Some(MAP | NUMBER)),
+            let needs_escape = match entries.len() {
+                1 => matches!(names.next().flatten(), None | Some(MAP_ESCAPE_KEY | NUMBER_ESCAPE_KEY)),
                 _ => names.any(|name| name.is_none()),
             };
             let (open, colon, close): (&str, &str, &str) =
-                if escape { ("{\"$map\":[", ",", "]}") } else { ("{", ":", "}") };
+                if needs_escape { ("{\"$map\":[", ",", "]}") } else { ("{", ":", "}") };
             out.write_all(open.as_bytes())?;
             for (i, (key, value)) in entries.iter().enumerate() {
                 out.write_all(if i == 0 { b"" } else { b"," })?;
-                out.write_all(if escape { b"[" } else { b"" })?;
+                out.write_all(if needs_escape { b"[" } else { b"" })?;
                 write(out, key)?;
                 out.write_all(colon.as_bytes())?;
                 write(out, value)?;
-                out.write_all(if escape { b"]" } else { b"" })?;
+                out.write_all(if needs_escape { b"]" } else { b"" })?;
             }
             out.write_all(close.as_bytes())
         }
@@ -341,14 +359,14 @@ pub(super) fn write(out: &mut impl Write, value: &Value) -> io::Result<()> {
 
 fn write_number(out: &mut impl Write, number: &str) -> io::Result<()> {
     // a whole number that fits would read back as `Value::Int`
-    let plain = match is_number(number) {
-        Some(whole) => !whole || number.parse::<i64>().is_err(),
+    let round_trips = match classify_number(number) {
+        Some(is_integer) => !is_integer || number.parse::<i64>().is_err(),
         None => false,
     };
-    if plain {
+    if round_trips {
         return out.write_all(number.as_bytes());
     }
-    write!(out, "{{\"{NUMBER}\":")?;
+    write!(out, "{{\"{NUMBER_ESCAPE_KEY}\":")?;
     write_string(out, number)?;
     out.write_all(b"}")
 }

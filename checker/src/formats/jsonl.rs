@@ -1,17 +1,20 @@
-//! The canonical form: one JSON object a line, with the fields of [`own::FIELDS`].
+//! The canonical form: one JSON object a line, with the fields of [`native::FIELDS`].
 //!
-//! `node`, `key`, `value` and `error` may be left out when there is none, and `time`, which only people read, when it is 0.
+//! `node`, `key`, `value` and `error` may be left out when there is none, and `time`, which only people read, when it
+//! is 0.
 
 use std::io::{self, Write};
 
-use super::cursor::{Cursor, Problem, Shared, located, utf8};
+use super::cursor::{Cursor, ParseError, ReadContext, decode_utf8, to_format_error};
 use super::input::Input;
-use super::json_value::{end, members, only_value, value, write as write_value, write_string};
-use super::own::{Fields, kind_name};
-use super::{FormatError, own};
+use super::json_value::{
+    expect_end, for_each_member, parse_single_value, parse_value, write as write_value, write_string,
+};
+use super::native::{Fields, kind_name};
+use super::{FormatError, native};
 use crate::{Actor, Event, History, Value};
 
-pub(super) fn read(input: &mut Input<'_>, shared: &mut Shared) -> Result<History, FormatError> {
+pub(super) fn read(input: &mut Input<'_>, shared: &mut ReadContext) -> Result<History, FormatError> {
     let mut events = Vec::new();
     let mut record = Vec::new();
     input.skip_byte_order_mark()?;
@@ -20,44 +23,44 @@ pub(super) fn read(input: &mut Input<'_>, shared: &mut Shared) -> Result<History
         if !input.next_line(&mut record)? {
             return Ok(History { events });
         }
-        let text = utf8(&record, line)?.trim_ascii();
+        let text = decode_utf8(&record, line)?.trim_ascii();
         if !text.is_empty() {
-            events.push(event(text, shared).map_err(|problem| located(problem, text, line))?);
+            events.push(parse_event(text, shared).map_err(|error| to_format_error(error, text, line))?);
         }
     }
 }
 
 /// Whether the line is one that we could have written.
-pub(super) fn is_event(line: &str, shared: &mut Shared) -> bool {
-    event(line.trim_ascii(), shared).is_ok()
+pub(super) fn is_event(line: &str, shared: &mut ReadContext) -> bool {
+    parse_event(line.trim_ascii(), shared).is_ok()
 }
 
-fn event(text: &str, shared: &mut Shared) -> Result<Event, Problem> {
-    let mut c = Cursor::new(text, shared);
-    c.escapes = true;
+fn parse_event(text: &str, shared: &mut ReadContext) -> Result<Event, ParseError> {
+    let mut cursor = Cursor::new(text, shared);
+    cursor.decode_escapes = true;
     let mut fields = Fields::default();
-    let mut seen = [false; own::FIELDS.len()];
-    members(&mut c, |c, name| {
-        if let Some(field) = own::FIELDS.iter().position(|&field| field == name)
+    let mut seen = [false; native::FIELDS.len()];
+    for_each_member(&mut cursor, |cursor, name| {
+        if let Some(field) = native::FIELDS.iter().position(|&field| field == name)
             && std::mem::replace(&mut seen[field], true)
         {
-            return c.fail(format!("duplicate field `{name}`"));
+            return cursor.fail(format!("duplicate field `{name}`"));
         }
-        let value = value(c)?;
+        let value = parse_value(cursor)?;
         fields.set(name, value).or_else(|reason| {
-            c.shared.has_rejected_field = true;
-            c.fail(reason)
+            cursor.shared.has_rejected_field = true;
+            cursor.fail(reason)
         })
     })?;
-    end(&c)?;
-    fields.event(c.shared).map_err(|reason| Problem { at: 0, reason })
+    expect_end(&cursor)?;
+    fields.into_event(cursor.shared).map_err(|reason| ParseError { offset: 0, reason })
 }
 
 /// The one JSON value in `text`, with our escapes: what a cell of the table holds.
-pub(super) fn cell(text: &str, shared: &mut Shared) -> Result<Value, Problem> {
-    let mut c = Cursor::new(text, shared);
-    c.escapes = true;
-    only_value(&mut c)
+pub(super) fn parse_json_cell(text: &str, shared: &mut ReadContext) -> Result<Value, ParseError> {
+    let mut cursor = Cursor::new(text, shared);
+    cursor.decode_escapes = true;
+    parse_single_value(&mut cursor)
 }
 
 pub(super) fn write(history: &History, out: impl Write) -> io::Result<()> {

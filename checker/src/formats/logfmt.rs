@@ -1,41 +1,41 @@
 //! Lines of `name=value`, as programs log them (logfmt), perhaps behind a time: `2024-05-01T12:00:00Z INFO client=1 op=write value=3`.
 
-use super::columns::{Column, column};
+use super::columns::{Column, parse_column};
 use super::json_value::write_string;
 
 /// The members of a line, in order; a value in quotes is text, `None` where nothing is behind the sign.
-fn members(line: &str) -> Vec<(&str, Option<String>)> {
-    let mut members = Vec::new();
+fn parse_pairs(line: &str) -> Vec<(&str, Option<String>)> {
+    let mut pairs = Vec::new();
     let mut rest = line.trim();
     let time = rest.split_ascii_whitespace().next().unwrap_or_default();
     if time.starts_with(|first: char| first.is_ascii_digit()) && time.contains(':') && !time.contains('=') {
-        members.push(("time", Some(time.to_owned())));
+        pairs.push(("time", Some(time.to_owned())));
     }
     while let Some((before, after)) = rest.split_once('=') {
         let name = before.rsplit(char::is_whitespace).next().unwrap_or_default();
-        let (value, next) = if let Some(quoted) = after.strip_prefix('"') {
-            unquoted(quoted)
+        let (value, remainder) = if let Some(quoted) = after.strip_prefix('"') {
+            split_quoted(quoted)
         } else {
-            let (value, next) = after.split_at(after.find(char::is_whitespace).unwrap_or(after.len()));
-            (value.to_owned(), next)
+            let (value, remainder) = after.split_at(after.find(char::is_whitespace).unwrap_or(after.len()));
+            (value.to_owned(), remainder)
         };
         if !name.is_empty() {
-            members.push((name, (!value.is_empty()).then_some(value)));
+            pairs.push((name, (!value.is_empty()).then_some(value)));
         }
-        rest = next;
+        rest = remainder;
     }
-    members
+    pairs
 }
 
 /// What stands before the closing quote, and what behind it.
-fn unquoted(text: &str) -> (String, &str) {
+fn split_quoted(text: &str) -> (String, &str) {
     let (mut value, mut is_escaped) = (String::new(), false);
-    for (at, sign) in text.char_indices() {
-        match sign {
-            '"' if !is_escaped => return (value, &text[at + 1..]),
+    for (index, c) in text.char_indices() {
+        match c {
+            '"' if !is_escaped => return (value, &text[index + 1..]),
             '\\' if !is_escaped => is_escaped = true,
             _ => {
-                value.push(sign);
+                value.push(c);
                 is_escaped = false;
             }
         }
@@ -44,19 +44,20 @@ fn unquoted(text: &str) -> (String, &str) {
 }
 
 /// Whether a line tells of an operation: what was done, and what became of it or when.
-pub(super) fn is_one(line: &str) -> bool {
+pub(super) fn is_operation_line(line: &str) -> bool {
     let columns: Vec<Column> =
-        members(line).iter().filter_map(|(name, _)| column(name)).map(|(column, _)| column).collect();
-    let is_told = [Column::Kind, Column::Start, Column::Duration].iter().any(|column| columns.contains(column));
-    columns.contains(&Column::F) && is_told
+        parse_pairs(line).iter().filter_map(|(name, _)| parse_column(name)).map(|(column, _)| column).collect();
+    let has_type_or_timing =
+        [Column::Kind, Column::Start, Column::Duration].iter().any(|column| columns.contains(column));
+    columns.contains(&Column::F) && has_type_or_timing
 }
 
 /// The line as an object of JSON, each name once: the last one counts.
-pub(super) fn object(line: &str) -> Vec<u8> {
-    let members = members(line);
+pub(super) fn to_json_object(line: &str) -> Vec<u8> {
+    let pairs = parse_pairs(line);
     let mut object = vec![b'{'];
-    for (at, (name, value)) in members.iter().enumerate() {
-        if members[at + 1..].iter().any(|(later, _)| later == name) {
+    for (index, (name, value)) in pairs.iter().enumerate() {
+        if pairs[index + 1..].iter().any(|(later_name, _)| later_name == name) {
             continue;
         }
         let mut text = |text: &str| write_string(&mut object, text).expect("writing to memory cannot fail");
@@ -83,12 +84,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_line_becomes_an_object() {
+    fn converts_a_line_to_a_json_object() {
         let line = r#"2024-05-01T12:00:00.5Z INFO client=1 msg="it \"works\"" op=write key=x value=[1,2] error="#;
-        let object = String::from_utf8(object(line)).unwrap();
+        let object = String::from_utf8(to_json_object(line)).unwrap();
         let expected = r#"{"time":"2024-05-01T12:00:00.5Z","client":1,"msg":"it \"works\"","op":"write","key":"x","value":[1,2],"error":null}"#;
         assert_eq!(object, expected);
-        assert!(!is_one(line) && is_one("type=ok op=write"));
-        assert_eq!(super::object("nothing"), b"{}");
+        assert!(!is_operation_line(line) && is_operation_line("type=ok op=write"));
+        assert_eq!(super::to_json_object("nothing"), b"{}");
     }
 }

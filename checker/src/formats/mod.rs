@@ -8,7 +8,6 @@
 //! **Architecture invariant:** input is hostile. Every reader goes through `input` and `cursor`, which bound the
 //! length of a record, the depth of nesting and the memory of what is kept.
 
-mod answers;
 mod awdit;
 mod clients;
 mod columns;
@@ -20,8 +19,8 @@ mod detect;
 mod durations;
 mod edn;
 mod edn_value;
-mod endings;
 mod fields;
+mod ignored_fields;
 #[doc(hidden)]
 pub mod independent;
 mod input;
@@ -30,11 +29,11 @@ mod json;
 mod json_scan;
 mod json_value;
 mod jsonl;
-mod left_out;
 mod logfmt;
+mod native;
 mod order;
 mod other_files;
-mod own;
+mod outcomes;
 mod plain;
 mod plume;
 mod records;
@@ -52,21 +51,24 @@ mod transactions;
 mod unpack;
 mod utf16;
 mod versions;
+mod write_results;
 
 use std::fmt;
 use std::io::{self, BufRead, Write};
 use std::str::FromStr;
 
 pub use detect::detect;
-pub(crate) use order::sorted;
+pub(crate) use order::sort_by_clock;
 #[doc(hidden)]
 pub use plain::{read_plain, read_plain_appends, read_plain_appends_to, read_plain_sessions};
 #[doc(hidden)]
-pub use unpack::Unpacking;
+pub use unpack::DecompressionLimits;
 
 use crate::History;
+#[doc(hidden)]
+pub use crate::compat::in_formats::*;
 use crate::history::lint;
-use cursor::Shared;
+use cursor::ReadContext;
 
 /// A format of histories.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -117,7 +119,7 @@ impl Format {
     }
 
     /// Whether we write it, and so lint it strictly unless it is a table of others.
-    pub fn is_own(self) -> bool {
+    pub fn is_native(self) -> bool {
         matches!(self, Format::Jsonl | Format::Csv)
     }
 }
@@ -194,49 +196,55 @@ pub struct Imported {
     /// What was assumed or left out while reading, in words.
     pub warnings: Vec<String>,
     /// Whether it is as we write it, and so linted strictly.
-    is_own: bool,
+    is_native: bool,
 }
 
 impl Imported {
     /// What is wrong with the history, as strictly as its format demands.
     pub fn lint(&self) -> lint::Report {
-        if self.is_own { lint::own(&self.history) } else { lint::imported(&self.history) }
+        if self.is_native { lint::lint_native(&self.history) } else { lint::lint_imported(&self.history) }
     }
 }
 
 /// The history in `bytes`, in the format given or else detected. It may be packed with gzip, within the usual bounds of
-/// [`Unpacking`].
-pub fn read(bytes: impl BufRead, name: Option<Format>) -> Result<Imported, FormatError> {
-    read_within(bytes, name, Limits::default())
+/// [`DecompressionLimits`].
+pub fn read(bytes: impl BufRead, format_override: Option<Format>) -> Result<Imported, FormatError> {
+    read_with_limits(bytes, format_override, Limits::default())
 }
 
 /// [`read`] with bounds of the caller's.
-pub fn read_within(bytes: impl BufRead, name: Option<Format>, limits: Limits) -> Result<Imported, FormatError> {
-    read_unpacking(bytes, name, limits, Unpacking::default())
+pub fn read_with_limits(
+    bytes: impl BufRead,
+    format_override: Option<Format>,
+    limits: Limits,
+) -> Result<Imported, FormatError> {
+    read_with_decompression_limits(bytes, format_override, limits, DecompressionLimits::default())
 }
 
-/// [`read_within`], with the caller's bounds also on what a packed file may become.
-pub fn read_unpacking(
+/// [`read_with_limits`], with the caller's bounds also on what a packed file may become.
+pub fn read_with_decompression_limits(
     bytes: impl BufRead,
-    name: Option<Format>,
+    format_override: Option<Format>,
     limits: Limits,
-    unpacking: Unpacking,
+    unpacking: DecompressionLimits,
 ) -> Result<Imported, FormatError> {
     let mut input = input::Input::new(bytes, limits.record_bytes, unpacking)?;
-    let first = input.prefix()?;
-    if let Some(what) = other_files::named(first) {
-        return Err(FormatError { line: 1, reason: what });
+    let prefix = input.prefix()?;
+    if let Some(message) = other_files::describe_non_history(prefix) {
+        return Err(FormatError { line: 1, reason: message });
     }
-    let format = match name {
+    let format = match format_override {
         Some(format) => format,
-        None => detect(first).ok_or_else(|| FormatError { line: 1, reason: detect::undetected(first) })?,
+        None => {
+            detect(prefix).ok_or_else(|| FormatError { line: 1, reason: detect::unknown_format_message(prefix) })?
+        }
     };
-    let mut shared = Shared::new(limits);
-    let mut is_own = format == Format::Jsonl;
+    let mut shared = ReadContext::new(limits);
+    let mut is_native = format == Format::Jsonl;
     let (mut history, mut warnings) = match format {
         Format::Jsonl => jsonl::read(&mut input, &mut shared).map(|history| (history, Vec::new())),
-        Format::Csv => csv::read(&mut input, &mut shared).map(|(history, warnings, own)| {
-            is_own = own;
+        Format::Csv => csv::read(&mut input, &mut shared).map(|(history, warnings, is_native_csv)| {
+            is_native = is_native_csv;
             (history, warnings)
         }),
         Format::Edn => edn::read(&mut input, &mut shared),
@@ -246,19 +254,21 @@ pub fn read_unpacking(
         Format::Plume => plume::read(&mut input, &mut shared),
         Format::AwditTest => awdit::read(&mut input, &mut shared),
     }
-    .map_err(|error| if is_own && name.is_none() && shared.has_rejected_field { or_of_others(error) } else { error })?;
-    if is_own {
-        warnings.extend(clients::number(&mut history.events));
+    .map_err(|error| {
+        if is_native && format_override.is_none() && shared.has_rejected_field { add_ndjson_hint(error) } else { error }
+    })?;
+    if is_native {
+        warnings.extend(clients::number_named_clients(&mut history.events));
         warnings.extend(versions::strip(&mut history.events));
-        warnings.extend(answers::unquote(&mut history.events));
+        warnings.extend(write_results::unify_quoted_numbers(&mut history.events));
     }
-    let real_time = shared.real_time && !matches!(format, Format::Plume | Format::AwditTest);
-    let Shared { final_from, by_time, .. } = shared;
-    Ok(Imported { history, format, real_time, final_from, by_time, warnings, is_own })
+    let real_time = shared.has_real_time_order && !matches!(format, Format::Plume | Format::AwditTest);
+    let ReadContext { final_from, sorted_by_time: by_time, .. } = shared;
+    Ok(Imported { history, format, real_time, final_from, by_time, warnings, is_native })
 }
 
 /// Our own form is strict, and who writes it by hand may want to add to it.
-fn or_of_others(mut error: FormatError) -> FormatError {
+fn add_ndjson_hint(mut error: FormatError) -> FormatError {
     error.reason.push_str("; to allow other fields and time formats, read the file as `ndjson`");
     error
 }

@@ -9,64 +9,64 @@ use crate::{Actor, Event, Kind};
 
 /// The lines at which the events of a file begin: most follow one another, and only the others are kept.
 #[derive(Default)]
-pub(super) struct Lines {
+pub(super) struct LineMap {
     jumps: Vec<(usize, u64)>,
 }
 
-impl Lines {
+impl LineMap {
     /// Notes that the event at `position` begins at `line`.
-    pub(super) fn note(&mut self, position: usize, line: u64) {
-        if self.of(position) != line {
+    pub(super) fn record(&mut self, position: usize, line: u64) {
+        if self.line_of(position) != line {
             self.jumps.push((position, line));
         }
     }
 
     /// The line of the event at `position`.
-    pub(super) fn of(&self, position: usize) -> u64 {
-        let jump = self.jumps.partition_point(|(from, _)| *from <= position).checked_sub(1);
-        let (from, line) = jump.map_or((0, 1), |jump| self.jumps[jump]);
-        line + u64::try_from(position - from).unwrap_or(0)
+    pub(super) fn line_of(&self, position: usize) -> u64 {
+        let jump = self.jumps.partition_point(|(jump_position, _)| *jump_position <= position).checked_sub(1);
+        let (jump_position, line) = jump.map_or((0, 1), |jump| self.jumps[jump]);
+        line + u64::try_from(position - jump_position).unwrap_or(0)
     }
 }
 
 /// What a clock says against the order of a file, with the event at which it does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Doubt {
+pub(super) enum OrderConflict {
     /// Logs of different processes stand one after the other, and were written at the same time.
-    Joined(usize),
+    Concatenated(usize),
     /// The same, but so little that the file may as well be right.
-    Perhaps(usize),
+    PossiblyConcatenated(usize),
     /// The order is not that of the clock, and no log begins there: it may have several clocks, or be sorted by something else.
-    Mixed(usize),
+    Unordered(usize),
 }
 
 /// What `clock` says against the order of `events`; nothing if one observer may have written them.
-pub(super) fn doubt(events: &[Event], clock: impl Fn(&Event) -> u128) -> Option<Doubt> {
-    let is_back = |at: &usize| clock(&events[*at]) < clock(&events[at - 1]);
-    (1..events.len()).find(is_back)?;
-    let begins = apart(events).into_iter().find(is_back);
-    match (begins, reversed(events, &clock)) {
-        (Some(at), Some(_)) => Some(Doubt::Joined(at)),
-        (Some(at), None) => Some(Doubt::Perhaps(at)),
-        (None, Some(at)) => Some(Doubt::Mixed(at)),
+pub(super) fn find_order_conflict(events: &[Event], clock: impl Fn(&Event) -> u128) -> Option<OrderConflict> {
+    let goes_backward = |position: &usize| clock(&events[*position]) < clock(&events[position - 1]);
+    (1..events.len()).find(goes_backward)?;
+    let log_boundary = log_boundaries(events).into_iter().find(goes_backward);
+    match (log_boundary, find_reversed_operation(events, &clock)) {
+        (Some(position), Some(_)) => Some(OrderConflict::Concatenated(position)),
+        (Some(position), None) => Some(OrderConflict::PossiblyConcatenated(position)),
+        (None, Some(position)) => Some(OrderConflict::Unordered(position)),
         (None, None) => None,
     }
 }
 
 /// The completion of the first operation that another one precedes in the file, though it ended earlier.
-fn reversed(events: &[Event], clock: &impl Fn(&Event) -> u128) -> Option<usize> {
+fn find_reversed_operation(events: &[Event], clock: &impl Fn(&Event) -> u128) -> Option<usize> {
     let mut open = BTreeMap::new();
     let mut latest_end = None;
-    for (at, event) in events.iter().enumerate() {
+    for (position, event) in events.iter().enumerate() {
         let Actor::Process(process) = event.process else { continue };
         if event.kind == Kind::Invoke {
             open.insert(process, latest_end);
-        } else if let Some(before) = open.remove(&process)
+        } else if let Some(latest_end_at_invoke) = open.remove(&process)
             && event.kind != Kind::Info
         {
             let end = Some(clock(event));
-            if end < before {
-                return Some(at);
+            if end < latest_end_at_invoke {
+                return Some(position);
             }
             latest_end = latest_end.max(end);
         }
@@ -76,28 +76,28 @@ fn reversed(events: &[Event], clock: &impl Fn(&Event) -> u128) -> Option<usize> 
 
 /// The positions where no process goes on that was there before: another log may begin there. Processes with a single event
 /// are no log.
-fn apart(events: &[Event]) -> Vec<usize> {
+fn log_boundaries(events: &[Event]) -> Vec<usize> {
     let mut spans: BTreeMap<u64, (usize, usize)> = BTreeMap::new();
-    for (at, event) in events.iter().enumerate() {
+    for (position, event) in events.iter().enumerate() {
         if let Actor::Process(process) = event.process {
-            spans.entry(process).or_insert((at, at)).1 = at;
+            spans.entry(process).or_insert((position, position)).1 = position;
         }
     }
     let mut spans: Vec<(usize, usize)> = spans.into_values().filter(|(first, last)| first < last).collect();
     spans.sort_unstable();
-    let mut reach = None;
+    let mut last_covered = None;
     let mut positions = Vec::new();
     for (first, last) in spans {
-        if reach.is_some_and(|reach| reach < first) {
+        if last_covered.is_some_and(|last_covered| last_covered < first) {
             positions.push(first);
         }
-        reach = reach.max(Some(last));
+        last_covered = last_covered.max(Some(last));
     }
     positions
 }
 
 /// Whether some event is earlier than the one before of its own process, so that no order fits the clock.
-pub(super) fn turned_back(events: &[Event], clock: impl Fn(&Event) -> u128) -> bool {
+pub(super) fn has_clock_regression(events: &[Event], clock: impl Fn(&Event) -> u128) -> bool {
     let mut last = BTreeMap::new();
     events.iter().any(|event| {
         let now = clock(event);
@@ -107,53 +107,53 @@ pub(super) fn turned_back(events: &[Event], clock: impl Fn(&Event) -> u128) -> b
 
 /// The positions of the events by `clock`, and whether some order had to be guessed. Operations that touch are concurrent,
 /// so invocations come first among equal times, as far as each process allows.
-pub(crate) fn sorted(events: &[Event], clock: impl Fn(&Event) -> u128) -> (Vec<usize>, bool) {
+pub(crate) fn sort_by_clock(events: &[Event], clock: impl Fn(&Event) -> u128) -> (Vec<usize>, bool) {
     let mut positions: Vec<usize> = (0..events.len()).collect();
-    positions.sort_by_key(|at| clock(&events[*at]));
-    let (mut order, mut guessed) = (Vec::with_capacity(positions.len()), false);
-    for same in positions.chunk_by(|a, b| clock(&events[*a]) == clock(&events[*b])) {
-        if let [only] = same {
-            order.push(*only);
+    positions.sort_by_key(|position| clock(&events[*position]));
+    let (mut order, mut is_ambiguous) = (Vec::with_capacity(positions.len()), false);
+    for tied_events in positions.chunk_by(|a, b| clock(&events[*a]) == clock(&events[*b])) {
+        if let [single_event] = tied_events {
+            order.push(*single_event);
         } else {
-            guessed |= at_once(events, same, &mut order);
+            is_ambiguous |= order_simultaneous_events(events, tied_events, &mut order);
         }
     }
-    (order, guessed)
+    (order, is_ambiguous)
 }
 
 /// Appends events of one time: invocations first and completions last, but for a process that does several things then.
 /// True if one operation so precedes another that may have been there with it.
-fn at_once(events: &[Event], same: &[usize], order: &mut Vec<usize>) -> bool {
-    let is_invocation = |at: usize| events[at].kind == Kind::Invoke;
+fn order_simultaneous_events(events: &[Event], tied_events: &[usize], order: &mut Vec<usize>) -> bool {
+    let is_invocation = |position: usize| events[position].kind == Kind::Invoke;
     // what each process has left to do, and how much of that begins something
     let mut queues: BTreeMap<&Actor, (VecDeque<usize>, usize)> = BTreeMap::new();
-    for at in same {
-        let (queue, begins) = queues.entry(&events[*at].process).or_default();
-        queue.push_back(*at);
-        *begins += usize::from(is_invocation(*at));
+    for position in tied_events {
+        let (queue, invocations_left) = queues.entry(&events[*position].process).or_default();
+        queue.push_back(*position);
+        *invocations_left += usize::from(is_invocation(*position));
     }
-    let several = queues.len() > 1;
-    let mut guessed = false;
+    let has_multiple_processes = queues.len() > 1;
+    let mut is_ambiguous = false;
     loop {
-        for (queue, begins) in queues.values_mut() {
-            while let Some(at) = queue.front().copied().filter(|at| is_invocation(*at)) {
+        for (queue, invocations_left) in queues.values_mut() {
+            while let Some(position) = queue.front().copied().filter(|position| is_invocation(*position)) {
                 queue.pop_front();
-                *begins -= 1;
-                order.push(at);
+                *invocations_left -= 1;
+                order.push(position);
             }
         }
-        let mut waiting = queues.values_mut().filter(|(_, begins)| *begins > 0).peekable();
-        if waiting.peek().is_none() {
+        let mut blocked_queues = queues.values_mut().filter(|(_, invocations_left)| *invocations_left > 0).peekable();
+        if blocked_queues.peek().is_none() {
             break;
         }
-        guessed |= several;
-        for (queue, _) in waiting {
-            while let Some(at) = queue.front().copied().filter(|at| !is_invocation(*at)) {
+        is_ambiguous |= has_multiple_processes;
+        for (queue, _) in blocked_queues {
+            while let Some(position) = queue.front().copied().filter(|position| !is_invocation(*position)) {
                 queue.pop_front();
-                order.push(at);
+                order.push(position);
             }
         }
     }
     order.extend(queues.into_values().flat_map(|(queue, _)| queue));
-    guessed
+    is_ambiguous
 }

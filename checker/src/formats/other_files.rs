@@ -1,7 +1,7 @@
 //! Files that people take for histories: what they are, and which one to name instead.
 
 /// The first bytes of files that hold no text, with what they are and what to do.
-const BINARY: [(&[u8], &str); 9] = [
+const BINARY_FORMATS: [(&[u8], &str); 9] = [
     (b"PK\x03\x04", "a zip archive or an Excel workbook; extract it, or save the sheet as CSV"),
     (b"\xd0\xcf\x11\xe0", "an old Excel workbook; save the sheet as CSV"),
     (b"\xfd7zXZ", "compressed with xz; decompress it with `xz -dk`, or use gzip"),
@@ -14,16 +14,16 @@ const BINARY: [(&[u8], &str); 9] = [
 ];
 
 /// The first line of a script in Python that makes a table of something else.
-const TABLE: &str = "import csv, json, re, sys; table = csv.writer(sys.stdout); \
+const SCRIPT_PRELUDE: &str = "import csv, json, re, sys; table = csv.writer(sys.stdout); \
     table.writerow([\"start\", \"end\", \"client\", \"f\", \"key\", \"value\"])";
 
 /// The rest of it where the file does not hold what was read.
-const BY_CLIENT: &str = "begun, value = time.time_ns(), store.get(key)  # or put\n\
+const RECORD_IN_CLIENT_SCRIPT: &str = "begun, value = time.time_ns(), store.get(key)  # or put\n\
     table.writerow([begun, time.time_ns(), me, \"read\", key, value])";
 
 /// Files that hold operations in a form that leaves open what was read and written, with the rest of the script; the names of
 /// attributes are those of whoever wrote them.
-const SCRIPTS: [(&str, &str); 7] = [
+const CONVERSION_SCRIPTS: [(&str, &str); 7] = [
     (
         "this is an operations.json from etcd's robustness tests, which contains more than reads and writes",
         "all = json.loads(\"[\" + re.sub(r\"(?m)}\\s*^{\", \"},{\", sys.stdin.read()) + \"]\")\n\
@@ -45,7 +45,7 @@ const SCRIPTS: [(&str, &str); 7] = [
     (
         "this looks like an access log, which lacks the values that were read and written. If it is a \
          history, set --input-format. Otherwise, record a history in the client",
-        BY_CLIENT,
+        RECORD_IN_CLIENT_SCRIPT,
     ),
     (
         "these are Porcupine events, in which a call and its return share an ID",
@@ -63,12 +63,12 @@ const SCRIPTS: [(&str, &str); 7] = [
     (
         "these are load test results, which have latencies but not the values that were read. Record a \
          history in the client",
-        BY_CLIENT,
+        RECORD_IN_CLIENT_SCRIPT,
     ),
 ];
 
 /// How the results of `JMeter`, k6 and Locust begin.
-const LOAD_TESTS: [&str; 5] = [
+const LOAD_TEST_PREFIXES: [&str; 5] = [
     "timeStamp,elapsed,label,",
     "metric_name,timestamp,metric_value,",
     "{\"type\":\"Metric\",",
@@ -76,37 +76,44 @@ const LOAD_TESTS: [&str; 5] = [
     "Type,Name,Request Count,",
 ];
 
-/// What a file that begins with `first` is, if it is known and no history.
-pub(super) fn named(first: &[u8]) -> Option<String> {
-    let binary = BINARY.iter().find(|(magic, _)| first.starts_with(magic)).map(|(_, what)| *what);
-    let text = String::from_utf8_lossy(first);
-    let named = binary.or_else(|| other_text(&text)).map(|what| format!("this file is not a history; it is {what}"));
-    named.or_else(|| {
-        let index = operations(&text)?;
-        Some(format!("{}. Three lines of Python produce a CSV history:\n{}", SCRIPTS[index].0, scripts().nth(index)?))
+/// What a file that begins with `prefix` is, if it is known and no history.
+pub(super) fn describe_non_history(prefix: &[u8]) -> Option<String> {
+    let binary =
+        BINARY_FORMATS.iter().find(|(magic, _)| prefix.starts_with(magic)).map(|(_, description)| *description);
+    let text = String::from_utf8_lossy(prefix);
+    let message = binary
+        .or_else(|| describe_text_file(&text))
+        .map(|description| format!("this file is not a history; it is {description}"));
+    message.or_else(|| {
+        let index = find_conversion_script(&text)?;
+        Some(format!(
+            "{}. Three lines of Python produce a CSV history:\n{}",
+            CONVERSION_SCRIPTS[index].0,
+            scripts().nth(index)?
+        ))
     })
 }
 
-/// Returns the complete text of each of [`SCRIPTS`].
+/// Returns the complete text of each of [`CONVERSION_SCRIPTS`].
 pub(super) fn scripts() -> impl Iterator<Item = String> {
-    SCRIPTS.iter().map(|(_, script)| format!("{TABLE}\n{script}"))
+    CONVERSION_SCRIPTS.iter().map(|(_, script)| format!("{SCRIPT_PRELUDE}\n{script}"))
 }
 
 /// The same of files of text, which else are read as EDN or JSON.
-fn other_text(first: &str) -> Option<&'static str> {
-    let begin = first.trim_start_matches('\u{feff}').trim_start();
-    let names: Vec<&str> = super::json_scan::members(begin).into_iter().map(|(name, _)| name).collect();
-    if begin.starts_with("{:") && begin.contains(":valid?") && !begin.contains(":type") {
+fn describe_text_file(prefix: &str) -> Option<&'static str> {
+    let content = prefix.trim_start_matches('\u{feff}').trim_start();
+    let names: Vec<&str> = super::json_scan::top_level_fields(content).into_iter().map(|(name, _)| name).collect();
+    if content.starts_with("{:") && content.contains(":valid?") && !content.contains(":type") {
         Some("the results file of a Jepsen test; check the history.edn in the same directory")
     } else if names.starts_with(&["what", "netsplit"]) {
         Some("a netsplit capsule; run it with `netsplit replay`, or check the history.jsonl in the same directory")
-    } else if begin.starts_with("{'") || begin.starts_with("[{'") {
+    } else if content.starts_with("{'") || content.starts_with("[{'") {
         Some("a printed Python dict or list; write it with `json.dump`")
-    } else if is_printed_by_go(begin) {
+    } else if is_printed_go_struct(content) {
         Some("a printed Go struct; write it with `json.Marshal`")
-    } else if is_printed(begin) {
+    } else if is_printed_struct(content) {
         Some("a printed data structure; write it as JSON with `json.dumps` or `JSON.stringify`")
-    } else if begin.starts_with('<') {
+    } else if content.starts_with('<') {
         Some("an HTML or XML document")
     } else {
         None
@@ -114,11 +121,11 @@ fn other_text(first: &str) -> Option<&'static str> {
 }
 
 /// Whether it begins with the name of a field and its value, neither in quotes: `{ClientId:0 …` or `main.Op{ClientId:0, …`.
-fn is_printed_by_go(begin: &str) -> bool {
-    let begin = begin.trim_start_matches(['[', '&']);
-    let (of, fields) = begin.split_once('{').unwrap_or_default();
-    let is_type =
-        of.is_empty() || of.contains('.') && of.chars().all(|c| c.is_alphanumeric() || matches!(c, '.' | '_'));
+fn is_printed_go_struct(content: &str) -> bool {
+    let content = content.trim_start_matches(['[', '&']);
+    let (type_name, fields) = content.split_once('{').unwrap_or_default();
+    let is_type = type_name.is_empty()
+        || type_name.contains('.') && type_name.chars().all(|c| c.is_alphanumeric() || matches!(c, '.' | '_'));
     let fields = if is_type { fields } else { "" };
     let name = fields.split(':').next().unwrap_or_default();
     fields.contains(':') && name.starts_with(char::is_uppercase) && name.chars().all(char::is_alphanumeric)
@@ -126,47 +133,47 @@ fn is_printed_by_go(begin: &str) -> bool {
 
 /// Whether it begins with a structure as other languages print them: `{ start: 1`, `{:start=>1`, `%{start: 1`, `Op(start=1`,
 /// `Op{start=1` or `Op { start: 1`.
-fn is_printed(begin: &str) -> bool {
-    let word = |text: &str| text.find(|c: char| !c.is_alphanumeric() && c != '_').unwrap_or(text.len());
-    let is_field = |text: &str, signs: &[&str]| {
-        let rest = &text[word(text)..];
-        text.starts_with(char::is_alphabetic) && signs.iter().any(|sign| rest.starts_with(sign))
+fn is_printed_struct(content: &str) -> bool {
+    let identifier_len = |text: &str| text.find(|c: char| !c.is_alphanumeric() && c != '_').unwrap_or(text.len());
+    let is_field = |text: &str, separators: &[&str]| {
+        let rest = &text[identifier_len(text)..];
+        text.starts_with(char::is_alphabetic) && separators.iter().any(|separator| rest.starts_with(separator))
     };
-    let name = word(begin);
-    let inside = begin[name..].trim_start().strip_prefix(['{', '(', '[']).unwrap_or_default().trim_start();
-    if name > 0 {
-        return begin.starts_with(char::is_alphabetic) && is_field(inside, &["=", ": "]);
+    let name_len = identifier_len(content);
+    let body = content[name_len..].trim_start().strip_prefix(['{', '(', '[']).unwrap_or_default().trim_start();
+    if name_len > 0 {
+        return content.starts_with(char::is_alphabetic) && is_field(body, &["=", ": "]);
     }
-    let ruby = begin.strip_prefix("{:").is_some_and(|fields| is_field(fields, &["=>"]));
-    let fields = begin.strip_prefix('%').unwrap_or(begin).strip_prefix('{').unwrap_or_default().trim_start();
-    ruby || is_field(fields, &[": "])
+    let is_ruby_hash = content.strip_prefix("{:").is_some_and(|fields| is_field(fields, &["=>"]));
+    let fields = content.strip_prefix('%').unwrap_or(content).strip_prefix('{').unwrap_or_default().trim_start();
+    is_ruby_hash || is_field(fields, &[": "])
 }
 
-/// Which of [`SCRIPTS`] a file needs.
-fn operations(first: &str) -> Option<usize> {
-    let begin = first.trim_start_matches('\u{feff}').trim_start();
-    if LOAD_TESTS.iter().any(|results| begin.starts_with(results)) {
+/// Which of [`CONVERSION_SCRIPTS`] a file needs.
+fn find_conversion_script(prefix: &str) -> Option<usize> {
+    let content = prefix.trim_start_matches('\u{feff}').trim_start();
+    if LOAD_TEST_PREFIXES.iter().any(|marker| content.starts_with(marker)) {
         return Some(6);
     }
-    if begin.starts_with(['{', '[']) {
-        let holds = |name: &str| begin.contains(&format!("\"{name}\""));
-        return if holds("Input") && holds("LeaseGrant") {
+    if content.starts_with(['{', '[']) {
+        let has_field = |name: &str| content.contains(&format!("\"{name}\""));
+        return if has_field("Input") && has_field("LeaseGrant") {
             Some(0)
-        } else if holds("ClientId") && holds("Kind") && holds("Id") {
+        } else if has_field("ClientId") && has_field("Kind") && has_field("Id") {
             Some(4)
-        } else if holds("resourceSpans") {
+        } else if has_field("resourceSpans") {
             Some(1)
-        } else if holds("span_id") && holds("attributes") {
+        } else if has_field("span_id") && has_field("attributes") {
             Some(5)
         } else {
-            (holds("traceID") && holds("spans")).then_some(2)
+            (has_field("traceID") && has_field("spans")).then_some(2)
         };
     }
     // ADDRESS - USER [TIME] "GET /path HTTP/1.1" 200 12
-    let (_, request) = begin.lines().next()?.split_once("] \"")?;
+    let (_, request) = content.lines().next()?.split_once("] \"")?;
     let (request, rest) = request.split_once('"')?;
-    let is_answered = rest.split_ascii_whitespace().next().is_some_and(|status| status.parse::<u16>().is_ok());
-    (request.contains(" HTTP/") && is_answered).then_some(3)
+    let has_status_code = rest.split_ascii_whitespace().next().is_some_and(|status| status.parse::<u16>().is_ok());
+    (request.contains(" HTTP/") && has_status_code).then_some(3)
 }
 
 #[cfg(test)]
@@ -174,8 +181,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn printed_structures_are_known() {
-        for printed in [
+    fn recognizes_printed_structs() {
+        for text in [
             "{ start: 1, end: 2 }",
             "{:start=>1}",
             "%{start: 1}",
@@ -184,7 +191,7 @@ mod tests {
             "Op { start: 1 }",
             "Op[start=1]",
         ] {
-            assert!(is_printed(printed), "{printed}");
+            assert!(is_printed_struct(text), "{text}");
         }
         for other in [
             "{:type :invoke}",
@@ -196,14 +203,14 @@ mod tests {
             "[1 2]",
             "",
         ] {
-            assert!(!is_printed(other), "{other}");
+            assert!(!is_printed_struct(other), "{other}");
         }
     }
 
     #[test]
-    fn results_of_load_tests_are_no_histories() {
+    fn rejects_load_test_results() {
         let jmeter = "timeStamp,elapsed,label,responseCode\n1714564800123,12,PUT x,200\n";
-        assert!(named(jmeter.as_bytes()).unwrap().starts_with("these are load test results"));
-        assert_eq!(named(b"start,elapsed,f,value\n"), None);
+        assert!(describe_non_history(jmeter.as_bytes()).unwrap().starts_with("these are load test results"));
+        assert_eq!(describe_non_history(b"start,elapsed,f,value\n"), None);
     }
 }

@@ -1,7 +1,10 @@
-//! Plain histories, read straight into a [`Compact`] one: a line an event, the fields that we know, every operation paired.
+//! Plain histories, read straight into a [`CompactHistory`] one: a line an event, the fields that we know, every
+//! operation paired.
 //!
-//! Most large histories are plain, and of those most are numbers: one pass over their bytes is enough. What is anything else
-//! (other fields, other names, a clock that runs backwards, a mistake) is left to [`read`](super::read), which knows what
+//! Most large histories are plain, and of those most are numbers: one pass over their bytes is enough. What is anything
+//! else
+//! (other fields, other names, a clock that runs backwards, a mistake) is left to [`read`](super::read), which knows
+//! what
 //! it means or what is wrong with it. So this reader never explains, and never gives another history than that one.
 
 mod appends;
@@ -14,53 +17,58 @@ use std::io::BufRead;
 use std::sync::Arc;
 use std::time::Duration;
 
-use super::cursor::Shared;
+use super::cursor::ReadContext;
 use super::input::Input;
-use super::unpack::Unpacking;
+use super::unpack::DecompressionLimits;
 use super::{Format, Limits, detect};
-use crate::history::compact::{Cell, Compact, NIL, Plain};
+use crate::history::compact::{Cell, CompactHistory, EncodedEvent, NIL};
 use crate::{Actor, Event, Kind};
 pub use appends::{read_plain_appends, read_plain_appends_to};
-use pairs::Pairs;
-use scan::{Field, Next, Scan, Seen, Word};
+use pairs::OperationPairer;
+use scan::{Field, NameToken, NextItem, ScanCache, Scanner};
 pub use sessions::read_plain_sessions;
 
 /// The history in `bytes`, if it is plain; `None` says nothing but that [`read`](super::read) has to read it.
-pub fn read_plain(bytes: impl BufRead, name: Option<Format>, limits: Limits, unpacking: Unpacking) -> Option<Compact> {
+pub fn read_plain(
+    bytes: impl BufRead,
+    format_override: Option<Format>,
+    limits: Limits,
+    unpacking: DecompressionLimits,
+) -> Option<CompactHistory> {
     /// Between two looks at the memory there are at most so many events, or one that is as long.
-    const LOOK: usize = 64;
-    const LONG: usize = 1 << 12;
+    const MEMORY_CHECK_INTERVAL: usize = 64;
+    const LONG_LINE_BYTES: usize = 1 << 12;
     let mut input = Input::new(bytes, limits.record_bytes, unpacking).ok()?;
-    let format = name.or(detect(input.prefix().ok()?))?;
+    let format = format_override.or(detect(input.prefix().ok()?))?;
     if format == Format::Csv {
         return table::read(&mut input, limits.memory_bytes);
     }
     if !matches!(format, Format::Jsonl | Format::Ndjson | Format::Edn) {
         return None;
     }
-    let (compact, pairs, order) = (Compact::default(), Pairs::default(), Order::default());
-    let mut reader = Reader { format, compact, pairs, names: [None; 4], order };
-    let mut shared = Shared::new(limits);
-    let (mut brackets, mut seen) = (Brackets::default(), Seen::default());
-    let mut whole = Vec::new();
-    while let Some(line) = input.line(&mut whole).ok()? {
+    let (compact, pairs, order) = (CompactHistory::default(), OperationPairer::default(), OrderTracker::default());
+    let mut reader = Reader { format, compact, pairs, common_name_ids: [None; 4], order };
+    let mut shared = ReadContext::new(limits);
+    let (mut brackets, mut scan_cache) = (OuterBrackets::default(), ScanCache::default());
+    let mut line_buf = Vec::new();
+    while let Some(line) = input.next_line_borrowed(&mut line_buf).ok()? {
         let text = std::str::from_utf8(line).ok()?.trim_ascii();
-        let text = if format == Format::Edn { brackets.inside(text)? } else { text };
+        let text = if format == Format::Edn { brackets.strip(text)? } else { text };
         if !text.is_empty() {
-            reader.event(&mut Scan::new(text, format, &mut shared, &mut seen))?;
+            reader.read_event(&mut Scanner::new(text, format, &mut shared, &mut scan_cache))?;
         }
-        if (text.len() >= LONG || reader.compact.len().is_multiple_of(LOOK))
-            && reader.compact.bytes() as u64 > limits.memory_bytes
+        if (text.len() >= LONG_LINE_BYTES || reader.compact.len().is_multiple_of(MEMORY_CHECK_INTERVAL))
+            && reader.compact.memory_bytes() as u64 > limits.memory_bytes
         {
             return None;
         }
     }
-    let is_plain = brackets.are_closed() && (format != Format::Ndjson || reader.order.counts_nanoseconds());
+    let is_plain = brackets.are_closed() && (format != Format::Ndjson || reader.order.has_relative_nanos());
     is_plain.then_some(reader.compact)
 }
 
 /// The kind of that name. A match is quicker than a look through all.
-fn kind(name: &str) -> Option<Kind> {
+fn parse_kind(name: &str) -> Option<Kind> {
     Some(match name {
         "invoke" => Kind::Invoke,
         "ok" => Kind::Ok,
@@ -72,38 +80,38 @@ fn kind(name: &str) -> Option<Kind> {
 
 /// The brackets round all of Jepsen's maps, if there are any.
 #[derive(Default)]
-struct Brackets {
-    begun: bool,
-    closer: Option<char>,
-    ended: bool,
+struct OuterBrackets {
+    has_started: bool,
+    closing_bracket: Option<char>,
+    has_ended: bool,
 }
 
-impl Brackets {
+impl OuterBrackets {
     /// What a line holds besides them.
-    fn inside<'t>(&mut self, mut text: &'t str) -> Option<&'t str> {
-        if !self.begun && !text.is_empty() {
-            self.begun = true;
-            self.closer = if text.starts_with('[') { Some(']') } else { text.starts_with('(').then_some(')') };
-            text = if self.closer.is_some() { text[1..].trim_ascii_start() } else { text };
+    fn strip<'t>(&mut self, mut text: &'t str) -> Option<&'t str> {
+        if !self.has_started && !text.is_empty() {
+            self.has_started = true;
+            self.closing_bracket = if text.starts_with('[') { Some(']') } else { text.starts_with('(').then_some(')') };
+            text = if self.closing_bracket.is_some() { text[1..].trim_ascii_start() } else { text };
         }
-        if self.ended {
+        if self.has_ended {
             return text.is_empty().then_some(text);
         }
-        if let Some(rest) = self.closer.and_then(|closer| text.strip_suffix(closer)) {
-            self.ended = true;
+        if let Some(rest) = self.closing_bracket.and_then(|closer| text.strip_suffix(closer)) {
+            self.has_ended = true;
             text = rest.trim_ascii_end();
         }
         Some(text)
     }
 
     fn are_closed(&self) -> bool {
-        self.closer.is_none() || self.ended
+        self.closing_bracket.is_none() || self.has_ended
     }
 }
 
 /// Who did something, as far as it is plain.
 #[derive(Clone, Copy)]
-enum Who {
+enum PlainActor {
     Client(u32),
     Nemesis,
 }
@@ -111,10 +119,10 @@ enum Who {
 /// The fields of an event.
 #[derive(Default)]
 struct Fields<'t> {
-    seen: u16,
+    seen_mask: u16,
     index: Option<u64>,
     time: u64,
-    who: Option<Who>,
+    actor: Option<PlainActor>,
     kind: Option<Kind>,
     f: Option<&'t str>,
     node: Option<&'t str>,
@@ -125,112 +133,123 @@ struct Fields<'t> {
 
 /// The indices and the times of the events so far.
 #[derive(Default)]
-struct Order {
-    begun: bool,
-    index: Option<u64>,
-    time: u64,
+struct OrderTracker {
+    has_started: bool,
+    last_index: Option<u64>,
+    last_time: u64,
     first_time: u64,
 }
 
-impl Order {
+impl OrderTracker {
     /// Notes the next event, if the file counts on; our own times are never looked at.
-    fn goes_on(&mut self, index: Option<u64>, time: u64, own: bool) -> Option<()> {
-        let counts_on = match (self.index, index) {
-            (None, _) => !self.begun || index.is_none(),
+    fn advance(&mut self, index: Option<u64>, time: u64, is_native: bool) -> Option<()> {
+        let is_index_in_order = match (self.last_index, index) {
+            (None, _) => !self.has_started || index.is_none(),
             (Some(last), index) => index.is_some_and(|index| last < index),
         };
-        if !counts_on || (!own && time < self.time) {
+        if !is_index_in_order || (!is_native && time < self.last_time) {
             return None;
         }
         self.first_time = if self.first_time == 0 { time } else { self.first_time };
-        (self.begun, self.index, self.time) = (true, index, time);
+        (self.has_started, self.last_index, self.last_time) = (true, index, time);
         Some(())
     }
 
     /// Whether times without a unit are nanoseconds, and not those since 1970 in any unit.
-    fn counts_nanoseconds(&self) -> bool {
-        const TEN_YEARS: u64 = 10 * 365 * 86_400 * 1_000_000_000;
+    fn has_relative_nanos(&self) -> bool {
+        const TEN_YEARS_NS: u64 = 10 * 365 * 86_400 * 1_000_000_000;
         let is_date = |time: u64, unit| (1_200_000_000..4_000_000_000).contains(&(time / unit));
-        let are_dates = |unit: &u64| is_date(self.first_time, *unit) && is_date(self.time, *unit);
-        self.first_time < TEN_YEARS && ![1, 1_000, 1_000_000].iter().any(are_dates)
+        let are_dates = |unit: &u64| is_date(self.first_time, *unit) && is_date(self.last_time, *unit);
+        self.first_time < TEN_YEARS_NS && ![1, 1_000, 1_000_000].iter().any(are_dates)
     }
 }
 
 struct Reader {
     format: Format,
-    compact: Compact,
-    pairs: Pairs,
-    names: [Option<u32>; 4],
-    order: Order,
+    compact: CompactHistory,
+    pairs: OperationPairer,
+    common_name_ids: [Option<u32>; 4],
+    order: OrderTracker,
 }
 
 impl Reader {
-    fn event(&mut self, scan: &mut Scan<'_, '_>) -> Option<()> {
+    fn read_event(&mut self, scan: &mut Scanner<'_, '_>) -> Option<()> {
         let mut fields = Fields::default();
-        scan.open()?;
-        while let Next::Field(field) = scan.field()? {
+        scan.begin_event()?;
+        while let NextItem::Field(field) = scan.next_field()? {
             let bit = 1 << field as u16;
-            let is_again = fields.seen & bit != 0;
-            fields.seen |= bit;
-            self.field(field, &mut fields, scan).filter(|()| !is_again)?;
+            let is_duplicate = fields.seen_mask & bit != 0;
+            fields.seen_mask |= bit;
+            self.read_field(field, &mut fields, scan).filter(|()| !is_duplicate)?;
         }
-        scan.end()?;
+        scan.expect_end()?;
         self.push(&fields)
     }
 
-    fn field<'t>(&mut self, field: Field, fields: &mut Fields<'t>, scan: &mut Scan<'t, '_>) -> Option<()> {
+    fn read_field<'t>(&mut self, field: Field, fields: &mut Fields<'t>, scan: &mut Scanner<'t, '_>) -> Option<()> {
         match field {
-            Field::Index => fields.index = Some(scan.whole()?),
-            Field::Time => fields.time = scan.whole()?,
+            Field::Index => fields.index = Some(scan.parse_u64()?),
+            Field::Time => fields.time = scan.parse_u64()?,
             Field::Process => {
-                fields.who = Some(match scan.word()? {
-                    Word::Text("nemesis") => Who::Nemesis,
-                    Word::Text(_) => return None,
-                    Word::None => Who::Client(u32::try_from(scan.whole()?).ok().filter(|process| *process < u32::MAX)?),
+                fields.actor = Some(match scan.parse_name()? {
+                    NameToken::Text("nemesis") => PlainActor::Nemesis,
+                    NameToken::Text(_) => return None,
+                    NameToken::None => {
+                        PlainActor::Client(u32::try_from(scan.parse_u64()?).ok().filter(|process| *process < u32::MAX)?)
+                    }
                 });
             }
-            Field::Kind => fields.kind = Some(kind(scan.word()?.text()?)?),
-            Field::F => fields.f = Some(scan.word()?.text()?),
-            Field::Node => fields.node = scan.text_or_nil()?.text(),
-            Field::Error => fields.error = scan.text_or_nil()?.text(),
-            Field::Key => fields.key = scan.key(&mut self.compact.cells)?,
-            Field::Value => fields.value = scan.value(&mut self.compact.cells)?,
+            Field::Kind => fields.kind = Some(parse_kind(scan.parse_name()?.text()?)?),
+            Field::F => fields.f = Some(scan.parse_name()?.text()?),
+            Field::Node => fields.node = scan.parse_name_or_nil()?.text(),
+            Field::Error => fields.error = scan.parse_name_or_nil()?.text(),
+            Field::Key => fields.key = scan.parse_key(&mut self.compact.cells)?,
+            Field::Value => fields.value = scan.parse_value(&mut self.compact.cells)?,
         }
         Some(())
     }
 
     /// The number of an operation's name; those that everybody uses are known without a look into the table.
-    fn name(&mut self, f: &str) -> u32 {
-        let known = match f {
-            "read" => &mut self.names[0],
-            "write" => &mut self.names[1],
-            "cas" => &mut self.names[2],
-            "add" => &mut self.names[3],
+    fn intern_name(&mut self, f: &str) -> u32 {
+        let cached_id = match f {
+            "read" => &mut self.common_name_ids[0],
+            "write" => &mut self.common_name_ids[1],
+            "cas" => &mut self.common_name_ids[2],
+            "add" => &mut self.common_name_ids[3],
             _ => return self.compact.cells.text(f),
         };
-        *known.get_or_insert_with(|| self.compact.cells.text(f))
+        *cached_id.get_or_insert_with(|| self.compact.cells.text(f))
     }
 
     fn push(&mut self, fields: &Fields<'_>) -> Option<()> {
         let position = self.compact.len() as u64;
         let index = if self.format == Format::Jsonl { Some(fields.index?) } else { fields.index };
-        self.order.goes_on(index, fields.time, self.format == Format::Jsonl)?;
+        self.order.advance(index, fields.time, self.format == Format::Jsonl)?;
         let index = index.unwrap_or(position);
         let (kind, f) = (fields.kind?, fields.f?);
-        let process = match fields.who? {
-            Who::Client(process) => process,
-            Who::Nemesis => return self.push_nemesis(index, kind, fields),
+        let process = match fields.actor? {
+            PlainActor::Client(process) => process,
+            PlainActor::Nemesis => return self.push_nemesis(index, kind, fields),
         };
         if self.format == Format::Ndjson && f.bytes().any(|byte| byte.is_ascii_uppercase()) {
             return None;
         }
-        let f = self.name(f);
+        let f = self.intern_name(f);
         let cells = &mut self.compact.cells;
         let [node, error] = [fields.node, fields.error].map(|text| text.map(|text| cells.text(text)));
-        let mut event =
-            Plain { index, time: fields.time, process, node, kind, f, key: fields.key, value: fields.value, error };
+        let mut event = EncodedEvent {
+            index,
+            time: fields.time,
+            process,
+            node,
+            kind,
+            f,
+            key: fields.key,
+            value: fields.value,
+            error,
+        };
         self.pairs.add(&mut event, &mut self.compact)?;
-        self.compact.push_plain(event);
+        self.compact.push_encoded(event);
         Some(())
     }
 

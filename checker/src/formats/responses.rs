@@ -3,8 +3,8 @@
 //! Clients often log whatever the server returned: `OK`, a version, the previous value or an error message. A write counts as `ok` only
 //! if its response is recognizably a success. In doubt the outcome is `info`, which never blames a correct system.
 
-use super::columns::{self, Column, Ending};
-use super::endings::Ended;
+use super::columns::{self, Column, OutcomeColumn};
+use super::outcomes::ReportedOutcome;
 use crate::Value;
 
 /// The meaning of a response.
@@ -46,7 +46,7 @@ pub(super) fn classify(response: &Value) -> Response {
 /// Returns whether the result of a read is an error message and not a stored value.
 pub(super) fn is_error_message(result: &Value) -> bool {
     let has_prefix =
-        |text: &str, prefix: &str| text.get(..prefix.len()).is_some_and(|it| it.eq_ignore_ascii_case(prefix));
+        |text: &str, prefix: &str| text.get(..prefix.len()).is_some_and(|start| start.eq_ignore_ascii_case(prefix));
     result.as_text().is_some_and(|text| ERROR_PREFIXES.iter().any(|prefix| has_prefix(text, prefix)))
 }
 
@@ -55,34 +55,34 @@ pub(super) fn key_existed(response: &Value) -> Option<bool> {
     match response {
         Value::Bool(existed) => Some(*existed),
         Value::Int(count @ (0 | 1)) => Some(*count == 1),
-        Value::Text(text) => match words(text).join(" ").as_str() {
+        Value::Text(text) => match tokenize(text).join(" ").as_str() {
             "integer 1" | "delete 1" | "1" => Some(true),
             "integer 0" | "delete 0" | "0" | "not found" | "notfound" | "no such key" => Some(false),
             _ => None,
         },
         Value::Map(fields) => fields.iter().find_map(|(name, value)| {
             let is_count =
-                matches!(words(name.as_text()?).concat().as_str(), "deleted" | "deletedcount" | "existed" | "found");
+                matches!(tokenize(name.as_text()?).concat().as_str(), "deleted" | "deletedcount" | "existed" | "found");
             key_existed(value).filter(|_| is_count)
         }),
         _ => None,
     }
 }
 
-fn words(text: &str) -> Vec<String> {
+fn tokenize(text: &str) -> Vec<String> {
     text.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()).map(str::to_lowercase).collect()
 }
 
 fn classify_text(text: &str) -> Response {
-    if let Some(status) = super::endings::status(&Value::from(text)).filter(|_| text.contains(' ')) {
+    if let Some(status) = super::outcomes::parse_http_status(&Value::from(text)).filter(|_| text.contains(' ')) {
         return if status < 400 { Response::Success } else { Response::Error };
     }
-    let words = words(text);
-    let has_any = |list: &str| list.split_ascii_whitespace().any(|known| words.iter().any(|word| word == known));
+    let tokens = tokenize(text);
+    let has_any = |list: &str| list.split_ascii_whitespace().any(|keyword| tokens.iter().any(|word| word == keyword));
     let is_id = !text.contains(char::is_whitespace) && text.contains(|c: char| c.is_ascii_digit());
-    if has_any(ERROR_WORDS) || words.iter().any(|word| word.ends_with("error") || word.ends_with("exception")) {
+    if has_any(ERROR_WORDS) || tokens.iter().any(|word| word.ends_with("error") || word.ends_with("exception")) {
         Response::Error
-    } else if words.is_empty() || is_id || has_any(SUCCESS_WORDS) {
+    } else if tokens.is_empty() || is_id || has_any(SUCCESS_WORDS) {
         Response::Success
     } else {
         Response::Unrecognized
@@ -92,13 +92,16 @@ fn classify_text(text: &str) -> Response {
 /// Returns whether a field of a structured response reports an error, as in `{"error": "no leader"}` or `{"ok": false}`.
 fn is_error_field(name: &Value, value: &Value) -> bool {
     let Some(name) = name.as_text().filter(|_| !value.is_nil()) else { return false };
-    let is_failure = |ending| Ended::stated(ending, value, false).is_some_and(|ended| ended != Ended::Answered);
-    match columns::column(name).map(|(column, _)| column) {
+    let is_failure = |outcome_column| {
+        ReportedOutcome::from_column(outcome_column, value, false)
+            .is_some_and(|outcome| outcome != ReportedOutcome::Succeeded)
+    };
+    match columns::parse_column(name).map(|(column, _)| column) {
         // A message accompanies successes too.
         Some(Column::Error) if name.eq_ignore_ascii_case("message") => classify(value) == Response::Error,
         Some(Column::Error) => !is_no_error(value),
-        Some(Column::Ending(ending)) => is_failure(ending),
-        Some(Column::Kind) => *value != Value::Int(0) && is_failure(Ending::Status),
+        Some(Column::Outcome(outcome_column)) => is_failure(outcome_column),
+        Some(Column::Kind) => *value != Value::Int(0) && is_failure(OutcomeColumn::Status),
         _ => false,
     }
 }
@@ -108,8 +111,8 @@ pub(super) fn is_no_error(error: &Value) -> bool {
     match error {
         Value::Bool(false) | Value::Int(0) => true,
         Value::Text(text) => {
-            let none = ["", "-", "0", "false", "no", "none", "nil", "null", "<nil>", "ok", "success"];
-            none.contains(&text.to_ascii_lowercase().as_str())
+            let no_error_values = ["", "-", "0", "false", "no", "none", "nil", "null", "<nil>", "ok", "success"];
+            no_error_values.contains(&text.to_ascii_lowercase().as_str())
         }
         _ => false,
     }

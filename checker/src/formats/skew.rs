@@ -7,51 +7,53 @@ use std::time::Duration;
 use crate::{Actor, Event, Kind, Value};
 
 /// What a reader should know of the clocks, if they can't be one. Values that are written twice tell nothing.
-pub(super) fn remark(events: &[Event]) -> Option<String> {
-    let mut written: BTreeMap<(&Value, &Value), Option<&Event>> = BTreeMap::new();
+pub(super) fn clock_skew_warning(events: &[Event]) -> Option<String> {
+    let mut unique_writes: BTreeMap<(&Value, &Value), Option<&Event>> = BTreeMap::new();
     for event in events.iter().filter(|event| event.kind == Kind::Invoke && !event.value.is_nil()) {
-        written.entry((&event.key, &event.value)).and_modify(|first| *first = None).or_insert(Some(event));
+        unique_writes.entry((&event.key, &event.value)).and_modify(|first| *first = None).or_insert(Some(event));
     }
-    let ahead = |read: &&Event| {
-        let write = written.get(&(&read.key, &read.value)).copied().flatten()?;
+    let find_skew = |read: &&Event| {
+        let write = unique_writes.get(&(&read.key, &read.value)).copied().flatten()?;
         let gap = write.time.checked_sub(read.time).filter(|gap| !gap.is_zero())?;
         (write.process != read.process).then_some((gap, write))
     };
-    let answers = events.iter().filter(|event| event.kind == Kind::Ok && matches!(event.process, Actor::Process(_)));
-    let (gap, write, read) =
-        answers.filter_map(|read| ahead(&read).map(|(gap, write)| (gap, write, read))).max_by_key(|one| one.0)?;
-    let machine =
+    let completions =
+        events.iter().filter(|event| event.kind == Kind::Ok && matches!(event.process, Actor::Process(_)));
+    let (gap, write, read) = completions
+        .filter_map(|read| find_skew(&read).map(|(gap, write)| (gap, write, read)))
+        .max_by_key(|candidate| candidate.0)?;
+    let node_suffix =
         |event: &Event| event.node.as_ref().map_or_else(String::new, |node| format!(" on `{}`", node.escape_debug()));
     Some(format!(
         "{} was read {} before its write started. The reader's clock{} is at least that far behind the \
          writer's clock{}, so other operations may be in the wrong order too",
-        crate::excerpt::shortened(&read.value.to_string()),
-        in_words(gap),
-        machine(read),
-        machine(write),
+        crate::excerpt::truncate_for_display(&read.value.to_string()),
+        format_gap(gap),
+        node_suffix(read),
+        node_suffix(write),
     ))
 }
 
-fn in_words(gap: Duration) -> String {
+fn format_gap(gap: Duration) -> String {
     if gap.as_millis() > 0 { format!("{} ms", gap.as_millis()) } else { format!("{} ns", gap.as_nanos()) }
 }
 
 #[cfg(test)]
 mod tests {
     #[test]
-    fn a_read_before_its_write_tells_of_two_clocks() {
-        let read = |at: &str| {
+    fn warns_of_clock_skew_when_a_read_precedes_its_write() {
+        let warnings_for = |read_times: &str| {
             let table = format!(
-                "node,client,start,end,f,value\nn1,a,0.000,0.010,write,1\nn1,a,0.100,0.110,write,2\nn2,b,{at},read,2\n"
+                "node,client,start,end,f,value\nn1,a,0.000,0.010,write,1\nn1,a,0.100,0.110,write,2\nn2,b,{read_times},read,2\n"
             );
             crate::formats::read(table.as_bytes(), None).expect("a table").warnings.join("; ")
         };
-        let said = read("0.065,0.070");
+        let warnings = warnings_for("0.065,0.070");
         assert!(
-            said.contains("30 ms")
-                && said.contains("clock on `n2` is at least that far behind the writer's clock on `n1`"),
-            "{said}"
+            warnings.contains("30 ms")
+                && warnings.contains("clock on `n2` is at least that far behind the writer's clock on `n1`"),
+            "{warnings}"
         );
-        assert!(!read("0.105,0.107").contains("clock"));
+        assert!(!warnings_for("0.105,0.107").contains("clock"));
     }
 }

@@ -3,11 +3,11 @@
 
 use std::collections::BTreeMap;
 
-use super::cursor::Shared;
-use super::endings::Ended;
+use super::cursor::ReadContext;
 use super::fields::Fields;
-use super::times::Clock;
-use crate::excerpt::shown;
+use super::outcomes::ReportedOutcome;
+use super::times::TimestampParser;
+use crate::excerpt::describe_value;
 use crate::{Kind, Value};
 
 /// One transaction as far as it was read.
@@ -19,19 +19,19 @@ struct Transaction {
     start: Value,
     end: Value,
     /// When it began and ended, by the file's own clock.
-    begun: Option<i128>,
-    ended: Option<i128>,
-    ending: Option<Ended>,
+    start_ns: Option<i128>,
+    end_ns: Option<i128>,
+    outcome: Option<ReportedOutcome>,
     /// Each step as it was asked and as it was answered.
     steps: Vec<[Value; 2]>,
 }
 
 /// The transactions of a file, in the order of their first rows.
 #[derive(Default)]
-pub(super) struct Steps {
+pub(super) struct TransactionTable {
     /// By process and number: clients may count each for themselves.
-    numbers: BTreeMap<(Value, Value), usize>,
-    all: Vec<Transaction>,
+    indices: BTreeMap<(Value, Value), usize>,
+    transactions: Vec<Transaction>,
 }
 
 /// A row that describes one step of a transaction.
@@ -41,7 +41,7 @@ pub(super) struct StepRow {
     pub(super) end: Value,
     pub(super) result: Value,
     /// The outcome that the row states, if any.
-    pub(super) ending: Option<Ended>,
+    pub(super) ending: Option<ReportedOutcome>,
     pub(super) line: u64,
 }
 
@@ -56,32 +56,32 @@ pub(super) struct MergedTransaction {
 }
 
 /// What a row does in its transaction.
-enum Step {
+enum StepKind {
     Read,
     Write(&'static str),
     /// It begins or ends it.
-    Mark(Option<Ended>),
+    Marker(Option<ReportedOutcome>),
 }
 
-fn step(f: &str) -> Option<Step> {
+fn parse_step_kind(f: &str) -> Option<StepKind> {
     Some(match f {
-        "r" | "read" | "get" | "select" | "fetch" => Step::Read,
-        "w" | "write" | "put" | "set" | "store" | "update" | "insert" => Step::Write("w"),
-        "append" => Step::Write("append"),
-        "begin" | "start" => Step::Mark(None),
-        "commit" => Step::Mark(Some(Ended::Answered)),
-        "abort" | "rollback" => Step::Mark(Some(Ended::Refused)),
+        "r" | "read" | "get" | "select" | "fetch" => StepKind::Read,
+        "w" | "write" | "put" | "set" | "store" | "update" | "insert" => StepKind::Write("w"),
+        "append" => StepKind::Write("append"),
+        "begin" | "start" => StepKind::Marker(None),
+        "commit" => StepKind::Marker(Some(ReportedOutcome::Succeeded)),
+        "abort" | "rollback" => StepKind::Marker(Some(ReportedOutcome::Refused)),
         _ => return None,
     })
 }
 
-impl Steps {
+impl TransactionTable {
     /// Notes that an event begins the only step of a transaction of a process: events of several steps tell not how they are one.
-    pub(super) fn begin_alone(&mut self, txn: (Value, Value)) -> Result<(), String> {
-        let is_new = self.numbers.insert(txn, 0).is_none();
-        let how =
+    pub(super) fn begin_single_step_txn(&mut self, txn: (Value, Value)) -> Result<(), String> {
+        let is_new = self.indices.insert(txn, 0).is_none();
+        let message =
             "several events have the same `txn`; write one row per step, with `start` and `end` instead of `type`";
-        is_new.then_some(()).ok_or_else(|| how.to_owned())
+        is_new.then_some(()).ok_or_else(|| message.to_owned())
     }
 
     /// Adds a row to its transaction.
@@ -89,77 +89,78 @@ impl Steps {
         &mut self,
         txn: Value,
         row: StepRow,
-        clock: &mut Clock,
-        shared: &mut Shared,
+        clock: &mut TimestampParser,
+        shared: &mut ReadContext,
     ) -> Result<(), String> {
         let StepRow { fields, start, end, result, ending, line } = row;
         let f = fields.f.as_text().unwrap_or_default();
-        let known = step(f)
-            .ok_or_else(|| format!("a transaction step must be a read, write or append, found {}", shown(&fields.f)))?;
-        let (begun, ended) = (clock.nanoseconds(&start), clock.nanoseconds(&end));
-        shared.spend(size_of::<Transaction>())?;
-        let next = self.all.len();
-        let at = *self.numbers.entry((fields.process.clone(), txn)).or_insert(next);
-        if at == next {
-            self.all.push(Transaction {
+        let step_kind = parse_step_kind(f).ok_or_else(|| {
+            format!("a transaction step must be a read, write or append, found {}", describe_value(&fields.f))
+        })?;
+        let (start_ns, end_ns) = (clock.parse_nanos(&start), clock.parse_nanos(&end));
+        shared.charge_memory(size_of::<Transaction>())?;
+        let next_index = self.transactions.len();
+        let index = *self.indices.entry((fields.process.clone(), txn)).or_insert(next_index);
+        if index == next_index {
+            self.transactions.push(Transaction {
                 line,
                 process: fields.process,
                 node: fields.node,
                 start: start.clone(),
                 end: Value::Nil,
-                begun,
-                ended: None,
-                ending: None,
+                start_ns,
+                end_ns: None,
+                outcome: None,
                 steps: Vec::new(),
             });
         }
-        let transaction = &mut self.all[at];
-        if begun < transaction.begun {
-            (transaction.begun, transaction.start) = (begun, start);
+        let transaction = &mut self.transactions[index];
+        if start_ns < transaction.start_ns {
+            (transaction.start_ns, transaction.start) = (start_ns, start);
         }
-        if ended > transaction.ended {
-            (transaction.ended, transaction.end) = (ended, end);
+        if end_ns > transaction.end_ns {
+            (transaction.end_ns, transaction.end) = (end_ns, end);
         }
-        let mut ending = ending.or_else(|| (!fields.error.is_nil()).then_some(Ended::Unknown));
+        let mut ending = ending.or_else(|| (!fields.error.is_nil()).then_some(ReportedOutcome::Unknown));
         let text = |name: &str| Value::from(name);
-        match known {
-            Step::Read => {
-                let seen = if result.is_nil() { fields.value } else { result };
-                let asked = Value::list([text("r"), fields.key.clone(), Value::Nil]);
-                transaction.steps.push([asked, Value::list([text("r"), fields.key, seen])]);
+        match step_kind {
+            StepKind::Read => {
+                let read_value = if result.is_nil() { fields.value } else { result };
+                let request = Value::list([text("r"), fields.key.clone(), Value::Nil]);
+                transaction.steps.push([request, Value::list([text("r"), fields.key, read_value])]);
             }
-            Step::Write(name) => {
-                let written = Value::list([text(name), fields.key, fields.value]);
-                transaction.steps.push([written.clone(), written]);
+            StepKind::Write(name) => {
+                let write_step = Value::list([text(name), fields.key, fields.value]);
+                transaction.steps.push([write_step.clone(), write_step]);
             }
-            Step::Mark(mark) => ending = ending.max(mark),
+            StepKind::Marker(marker_outcome) => ending = ending.max(marker_outcome),
         }
-        transaction.ending = transaction.ending.max(ending);
+        transaction.outcome = transaction.outcome.max(ending);
         Ok(())
     }
 
     /// Returns whether no row has started a transaction.
     pub(super) fn is_empty(&self) -> bool {
-        self.all.is_empty()
+        self.transactions.is_empty()
     }
 
     /// Returns whether any transaction has a start time.
-    pub(super) fn are_timed(&self) -> bool {
-        self.all.iter().any(|transaction| !transaction.start.is_nil())
+    pub(super) fn has_timestamps(&self) -> bool {
+        self.transactions.iter().any(|transaction| !transaction.start.is_nil())
     }
 
     /// Returns one operation for each transaction, in the order of their first rows.
     pub(super) fn merge(self) -> impl Iterator<Item = MergedTransaction> {
-        let are_timed = self.are_timed();
-        self.all.into_iter().map(move |transaction| {
+        let are_timed = self.has_timestamps();
+        self.transactions.into_iter().map(move |transaction| {
             let line = transaction.line;
-            let (asked, answered): (Vec<Value>, Vec<Value>) =
+            let (request_steps, response_steps): (Vec<Value>, Vec<Value>) =
                 transaction.steps.into_iter().map(|[a, b]| (a, b)).unzip();
-            let is_over = !are_timed || !transaction.end.is_nil();
-            let usual = if is_over { Ended::Answered } else { Ended::Unknown };
-            let kind = transaction.ending.unwrap_or(usual).kind();
+            let is_completed = !are_timed || !transaction.end.is_nil();
+            let default_outcome = if is_completed { ReportedOutcome::Succeeded } else { ReportedOutcome::Unknown };
+            let kind = transaction.outcome.unwrap_or(default_outcome).kind();
             let fields = |kind: Kind, steps: Vec<Value>, time: Value| Fields {
-                kind: Value::from(super::own::kind_name(kind)),
+                kind: Value::from(super::native::kind_name(kind)),
                 process: transaction.process.clone(),
                 f: Value::from("txn"),
                 node: transaction.node.clone(),
@@ -167,10 +168,10 @@ impl Steps {
                 time,
                 ..Fields::default()
             };
-            let end = if kind == Kind::Ok { answered } else { asked.clone() };
-            let invocation = fields(Kind::Invoke, asked, transaction.start.clone());
-            let completion = fields(kind, end, transaction.end.clone());
-            MergedTransaction { line, invocation, completion, is_over }
+            let completion_steps = if kind == Kind::Ok { response_steps } else { request_steps.clone() };
+            let invocation = fields(Kind::Invoke, request_steps, transaction.start.clone());
+            let completion = fields(kind, completion_steps, transaction.end.clone());
+            MergedTransaction { line, invocation, completion, is_over: is_completed }
         })
     }
 }

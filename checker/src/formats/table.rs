@@ -1,23 +1,23 @@
 //! Tables of others: any header that names enough, any separator, and cells as spreadsheets and scripts write them.
 
 use super::FormatError;
-use super::columns::{Column, Ending, column};
-use super::cursor::{Cursor, Problem, Shared};
+use super::columns::{Column, OutcomeColumn, parse_column};
+use super::cursor::{Cursor, ParseError, ReadContext};
 use super::input::Input;
-use super::json_value::only_value;
-use super::records::{Record, Records};
+use super::json_value::parse_single_value;
+use super::records::{Record, RecordReader};
 use super::rows::Row;
-use super::spreadsheet::Digits;
+use super::spreadsheet::RoundingDetector;
 use super::third_party::Importer;
 use super::{edn_value, jsonl};
-use crate::excerpt::shortened;
+use crate::excerpt::truncate_for_display;
 use crate::{History, Value};
 
 /// What stands between cells, the commonest first.
 const SEPARATORS: [u8; 4] = [b',', b';', b'\t', b'|'];
 
 /// Lines among which the header is looked for: a title may stand above it.
-const TITLE_LINES: usize = 10;
+const HEADER_SEARCH_LINES: usize = 10;
 
 /// The first line that names columns.
 #[derive(Debug, PartialEq, Eq)]
@@ -33,12 +33,12 @@ pub(super) struct Header {
 
 impl Header {
     /// The header of a file that begins with `text`, if it is a table of operations or nearly one.
-    pub(super) fn of(text: &str) -> Option<Header> {
+    pub(super) fn detect(text: &str) -> Option<Header> {
         let mut best: Option<Header> = None;
-        for (line, text) in (1..).zip(lines(text)).take(TITLE_LINES) {
+        for (line, text) in (1..).zip(split_lines(text)).take(HEADER_SEARCH_LINES) {
             for separator in SEPARATORS {
-                let header = Header::read(line, text, separator);
-                if header.known() > best.as_ref().map_or(1, Header::known) {
+                let header = Header::parse(line, text, separator);
+                if header.recognized_count() > best.as_ref().map_or(1, Header::recognized_count) {
                     best = Some(header);
                 }
             }
@@ -46,42 +46,43 @@ impl Header {
         best.filter(|header| header.has(Column::F) || header.has(Column::Kind) || header.has(Column::Start))
     }
 
-    fn read(line: u64, text: &str, separator: u8) -> Header {
+    fn parse(line: u64, text: &str, separator: u8) -> Header {
         let names: Vec<String> = text
             .split(char::from(separator))
             .map(|name| name.trim_matches([' ', '"', '\'', '\t']).to_owned())
             .collect();
-        let mut columns: Vec<Option<(Column, Option<i32>)>> = names.iter().map(|name| column(name)).collect();
+        let mut columns: Vec<Option<(Column, Option<i32>)>> = names.iter().map(|name| parse_column(name)).collect();
         // `type` names the operation where another column says what happened to it
-        let has = |meaning: Column| columns.iter().flatten().filter(|(column, _)| *column == meaning).count();
-        if has(Column::F) == 0 && has(Column::Kind) > 1 {
-            let at = names.iter().position(|name| name.eq_ignore_ascii_case("type"));
-            if let Some(at) = at {
-                columns[at] = Some((Column::F, None));
+        let count_of = |meaning: Column| columns.iter().flatten().filter(|(column, _)| *column == meaning).count();
+        if count_of(Column::F) == 0 && count_of(Column::Kind) > 1 {
+            let index = names.iter().position(|name| name.eq_ignore_ascii_case("type"));
+            if let Some(index) = index {
+                columns[index] = Some((Column::F, None));
             }
         }
         // a span's name is that of its operation
         if !columns.iter().flatten().any(|(column, _)| *column == Column::F)
-            && let Some(at) = names.iter().position(|name| name.eq_ignore_ascii_case("name"))
+            && let Some(index) = names.iter().position(|name| name.eq_ignore_ascii_case("name"))
         {
-            columns[at] = Some((Column::F, None));
+            columns[index] = Some((Column::F, None));
         }
         // of two columns of one meaning the one with our own name counts, else the first
-        for at in 0..columns.len() {
-            let Some((meaning, _)) = columns[at] else { continue };
-            let is_ours = |at: usize| super::own::FIELDS.contains(&&*names[at].to_ascii_lowercase());
-            let same = |other: &usize| columns[*other].is_some_and(|(column, _)| column == meaning);
-            let first =
-                (0..columns.len()).filter(same).max_by_key(|other| (is_ours(*other), std::cmp::Reverse(*other)));
-            if first != Some(at) {
+        for index in 0..columns.len() {
+            let Some((meaning, _)) = columns[index] else { continue };
+            let has_standard_name = |index: usize| super::native::FIELDS.contains(&&*names[index].to_ascii_lowercase());
+            let has_same_meaning = |other: &usize| columns[*other].is_some_and(|(column, _)| column == meaning);
+            let preferred = (0..columns.len())
+                .filter(has_same_meaning)
+                .max_by_key(|other| (has_standard_name(*other), std::cmp::Reverse(*other)));
+            if preferred != Some(index) {
                 // beside a `type` another word for what happened says more of the end
-                let is_more = meaning == Column::Kind;
-                columns[at] = is_more.then_some((Column::Ending(Ending::Status), None));
+                let is_outcome_detail = meaning == Column::Kind;
+                columns[index] = is_outcome_detail.then_some((Column::Outcome(OutcomeColumn::Status), None));
             }
         }
         // where both ends are given, how long it took says nothing more
-        let is_told = |wanted: Column| columns.iter().flatten().any(|(column, _)| *column == wanted);
-        if is_told(Column::Start) && is_told(Column::End) {
+        let has_column = |target: Column| columns.iter().flatten().any(|(column, _)| *column == target);
+        if has_column(Column::Start) && has_column(Column::End) {
             columns
                 .iter_mut()
                 .filter(|column| column.is_some_and(|(column, _)| column == Column::Duration))
@@ -90,40 +91,41 @@ impl Header {
         Header { line, separator, columns, names }
     }
 
-    fn known(&self) -> usize {
+    fn recognized_count(&self) -> usize {
         self.columns.iter().flatten().count()
     }
 
     fn has(&self, column: Column) -> bool {
-        self.columns.iter().flatten().any(|(known, _)| *known == column)
+        self.columns.iter().flatten().any(|(candidate, _)| *candidate == column)
     }
 
     /// Whether it is the one that we write.
-    pub(super) fn is_own(&self) -> bool {
-        self.line == 1 && self.separator == b',' && self.names.iter().eq(super::own::FIELDS)
+    pub(super) fn is_native(&self) -> bool {
+        self.line == 1 && self.separator == b',' && self.names.iter().eq(super::native::FIELDS)
     }
 
     /// The columns whose names say nothing to us.
-    fn unknown(&self) -> impl Iterator<Item = &str> {
+    fn unrecognized_names(&self) -> impl Iterator<Item = &str> {
         let columns = self.names.iter().zip(&self.columns);
         columns.filter(|(name, column)| column.is_none() && !name.is_empty()).map(|(name, _)| &**name)
     }
 
     /// What is missed where there are others that say nothing to us.
-    fn missing(&self) -> Option<String> {
+    fn missing_column_warning(&self) -> Option<String> {
         let missing = [(Column::Value, "value"), (Column::Key, "key")];
         let missing = missing.iter().filter(|(column, _)| !self.has(*column)).map(|(_, name)| format!("`{name}`"));
         let missing = missing.collect::<Vec<_>>().join(" or ");
-        (!missing.is_empty() && self.unknown().next().is_some()).then(|| format!("there is no column named {missing}"))
+        (!missing.is_empty() && self.unrecognized_names().next().is_some())
+            .then(|| format!("there is no column named {missing}"))
     }
 
     /// Which columns are missing, in words.
-    fn lacks(&self) -> Option<&'static str> {
-        let is_of_steps = self.has(Column::Txn) && self.has(Column::Process);
+    fn missing_required_column(&self) -> Option<&'static str> {
+        let has_txn_steps = self.has(Column::Txn) && self.has(Column::Process);
         if !self.has(Column::F) {
             Some("`f` (the operation name, such as read or write)")
         } else if ![Column::Kind, Column::Start, Column::Duration].iter().any(|column| self.has(*column))
-            && !is_of_steps
+            && !has_txn_steps
         {
             Some("`type` (invoke, ok, fail or info) and no columns `start` and `end`")
         } else {
@@ -133,13 +135,13 @@ impl Header {
 }
 
 /// The lines of a text, whichever way they end.
-fn lines(text: &str) -> impl Iterator<Item = &str> {
+fn split_lines(text: &str) -> impl Iterator<Item = &str> {
     let mut rest = Some(text);
     std::iter::from_fn(move || {
         let text = rest?;
         let Some(end) = text.find(['\r', '\n']) else { return rest.take() };
-        let more = &text[end..];
-        rest = Some(more.strip_prefix("\r\n").unwrap_or_else(|| &more[1..]));
+        let tail = &text[end..];
+        rest = Some(tail.strip_prefix("\r\n").unwrap_or_else(|| &tail[1..]));
         Some(&text[..end])
     })
 }
@@ -147,48 +149,49 @@ fn lines(text: &str) -> impl Iterator<Item = &str> {
 pub(super) fn read(
     input: &mut Input<'_>,
     header: &Header,
-    shared: &mut Shared,
+    shared: &mut ReadContext,
 ) -> Result<(History, Vec<String>), FormatError> {
     let fail = |line, reason| FormatError { line, reason };
-    if let Some(column) = header.lacks() {
-        let names = shortened(&header.names.join(", "));
+    if let Some(column) = header.missing_required_column() {
+        let names = truncate_for_display(&header.names.join(", "));
         return Err(fail(header.line, format!("the table has no column {column}; its columns are {names}")));
     }
     let mut importer = Importer::default();
-    header.missing().into_iter().for_each(|remark| importer.warn(remark));
-    header.unknown().for_each(|name| shared.left_out.note(name));
-    let mut records = Records::new(input, header.separator);
+    header.missing_column_warning().into_iter().for_each(|warning| importer.warn(warning));
+    header.unrecognized_names().for_each(|name| shared.ignored_fields.record(name));
+    let mut records = RecordReader::new(input, header.separator);
     let mut record = Record::default();
-    let mut digits = Digits::default();
+    let mut rounding_detector = RoundingDetector::default();
     while records.next(&mut record)? {
         if record.line <= header.line || record.is_empty() {
             continue;
         }
         let line = record.line;
         let mut row = Row::default();
-        for (at, cell) in record.cells().enumerate() {
-            let Some((column, unit)) = header.columns.get(at).copied().flatten() else { continue };
-            let name = &header.names[at];
+        for (index, cell) in record.cells().enumerate() {
+            let Some((column, unit)) = header.columns.get(index).copied().flatten() else { continue };
+            let name = &header.names[index];
             let text = std::str::from_utf8(cell)
                 .map_err(|_| fail(line, format!("`{name}` is not valid UTF-8; save the file as UTF-8")))?
                 .trim();
-            importer.counts_in(column, unit, name);
-            let value = value(column, text, shared).map_err(|reason| fail(line, format!("`{name}`: {reason}")))?;
+            importer.record_time_unit(column, unit, name);
+            let value =
+                parse_column_value(column, text, shared).map_err(|reason| fail(line, format!("`{name}`: {reason}")))?;
             if matches!(column, Column::Key | Column::Value | Column::Result) {
-                digits.note(&value, line);
+                rounding_detector.observe(&value, line);
             }
-            *row.cell(column) = value;
+            *row.cell_mut(column) = value;
         }
         if row.fields.f.is_nil() {
             return Err(fail(line, "the row has no operation name, such as read or write".to_owned()));
         }
-        row.push(line, &mut importer, shared).map_err(|reason| fail(line, reason))?;
+        row.import(line, &mut importer, shared).map_err(|reason| fail(line, reason))?;
     }
-    digits.remark().into_iter().for_each(|remark| importer.warn(remark));
+    rounding_detector.warning().into_iter().for_each(|warning| importer.warn(warning));
     importer.finish(shared)
 }
 
-fn value(column: Column, text: &str, shared: &mut Shared) -> Result<Value, String> {
+fn parse_column_value(column: Column, text: &str, shared: &mut ReadContext) -> Result<Value, String> {
     match column {
         _ if text.is_empty() => Ok(Value::Nil),
         Column::Key
@@ -196,9 +199,9 @@ fn value(column: Column, text: &str, shared: &mut Shared) -> Result<Value, Strin
         | Column::Result
         | Column::Index
         | Column::Process
-        | Column::Ending(_)
+        | Column::Outcome(_)
         | Column::Store
-        | Column::Txn => cell(text, shared),
+        | Column::Txn => parse_cell(text, shared),
         // nearly all are whole numbers, and a million of them
         Column::Time | Column::Start | Column::End | Column::Duration
             if text.len() < 19 && text.bytes().all(|byte| byte.is_ascii_digit()) =>
@@ -214,46 +217,49 @@ fn value(column: Column, text: &str, shared: &mut Shared) -> Result<Value, Strin
         | Column::F
         | Column::Error => {
             let text = text.strip_prefix(':').unwrap_or(text);
-            shared.spend(text.len())?;
-            Ok(Value::Text(shared.text(text)))
+            shared.charge_memory(text.len())?;
+            Ok(Value::Text(shared.intern(text)))
         }
     }
 }
 
 /// What a cell holds: JSON, EDN or Python's notation, where it begins like that, and else plain text.
-pub(super) fn cell(text: &str, shared: &mut Shared) -> Result<Value, String> {
-    let says = |problem: Problem| problem.reason;
+pub(super) fn parse_cell(text: &str, shared: &mut ReadContext) -> Result<Value, String> {
+    let to_message = |error: ParseError| error.reason;
     match text.to_ascii_lowercase().as_str() {
         "null" | "nil" | "none" | "<nil>" => return Ok(Value::Nil),
         "true" => return Ok(Value::Bool(true)),
         "false" => return Ok(Value::Bool(false)),
         _ => {}
     }
-    let first = text.as_bytes()[0];
-    let is_structure = matches!(first, b'[' | b'{' | b'(') || text.starts_with("#{");
-    if is_structure || matches!(first, b'"' | b'-' | b'0'..=b'9') {
-        let json =
-            if text.contains("\"$") { jsonl::cell(text, shared) } else { only_value(&mut Cursor::new(text, shared)) };
+    let first_byte = text.as_bytes()[0];
+    let is_structure = matches!(first_byte, b'[' | b'{' | b'(') || text.starts_with("#{");
+    if is_structure || matches!(first_byte, b'"' | b'-' | b'0'..=b'9') {
+        let json = if text.contains("\"$") {
+            jsonl::parse_json_cell(text, shared)
+        } else {
+            parse_single_value(&mut Cursor::new(text, shared))
+        };
         match json {
             Ok(value) => return Ok(value),
             // a bracket may also begin a sentence
-            Err(_) if !is_structure || !is_closed(text) => {}
+            Err(_) if !is_structure || !is_single_structure(text) => {}
             Err(_) if text.contains('\'') && !text.contains('"') => {
                 let text =
                     text.replace('\'', "\"").replace("None", "nil").replace("True", "true").replace("False", "false");
-                return edn(&text, shared).map_err(says);
+                return parse_edn_cell(&text, shared).map_err(to_message);
             }
-            Err(_) => return edn(text, shared).map_err(says),
+            Err(_) => return parse_edn_cell(text, shared).map_err(to_message),
         }
     }
-    shared.spend(text.len())?;
-    Ok(Value::Text(shared.text(text)))
+    shared.charge_memory(text.len())?;
+    Ok(Value::Text(shared.intern(text)))
 }
 
 /// Whether the bracket that opens the text is closed at its end, as far as strings don't hide it.
-fn is_closed(text: &str) -> bool {
+fn is_single_structure(text: &str) -> bool {
     let (mut depth, mut in_string, mut escaped) = (0_u64, false, false);
-    for (at, byte) in text.bytes().enumerate() {
+    for (index, byte) in text.bytes().enumerate() {
         match byte {
             _ if escaped => escaped = false,
             b'\\' => escaped = true,
@@ -262,7 +268,7 @@ fn is_closed(text: &str) -> bool {
             b']' | b'}' | b')' if !in_string => {
                 depth = depth.saturating_sub(1);
                 if depth == 0 {
-                    return at + 1 == text.len();
+                    return index + 1 == text.len();
                 }
             }
             _ => {}
@@ -272,9 +278,13 @@ fn is_closed(text: &str) -> bool {
     true
 }
 
-fn edn(text: &str, shared: &mut Shared) -> Result<Value, Problem> {
-    let mut c = Cursor::new(text, shared);
-    let value = edn_value::value(&mut c)?;
-    edn_value::skip_space(&mut c)?;
-    if c.peek().is_none() { Ok(value) } else { c.fail(format!("expected the end of the value, found {}", c.found())) }
+fn parse_edn_cell(text: &str, shared: &mut ReadContext) -> Result<Value, ParseError> {
+    let mut cursor = Cursor::new(text, shared);
+    let value = edn_value::parse_value(&mut cursor)?;
+    edn_value::skip_whitespace(&mut cursor)?;
+    if cursor.peek().is_none() {
+        Ok(value)
+    } else {
+        cursor.fail(format!("expected the end of the value, found {}", cursor.describe_next()))
+    }
 }

@@ -8,7 +8,7 @@ use proptest::prelude::*;
 use super::*;
 use crate::{Actor, Event, Kind, Value};
 
-fn text() -> impl Strategy<Value = String> {
+fn arb_text() -> impl Strategy<Value = String> {
     prop_oneof![
         "[a-z]{1,6}",
         any::<String>(),
@@ -23,34 +23,34 @@ fn text() -> impl Strategy<Value = String> {
     ]
 }
 
-fn value() -> impl Strategy<Value = Value> {
+fn arb_value() -> impl Strategy<Value = Value> {
     let numbers = ["1.5", "1e999", "-0.0", "18446744073709551615", "1/2", "##Inf", "7", "x y", "/", "1M", ""];
     let leaf = prop_oneof![
         Just(Value::Nil),
         any::<bool>().prop_map(Value::Bool),
         any::<i64>().prop_map(Value::Int),
         proptest::sample::select(numbers.to_vec()).prop_map(|number| Value::Number(number.into())),
-        text().prop_map(Value::text),
+        arb_text().prop_map(Value::text),
     ];
     leaf.prop_recursive(3, 24, 4, |inner| {
         prop_oneof![
             proptest::collection::vec(inner.clone(), 0..4).prop_map(Value::list),
             proptest::collection::vec((inner.clone(), inner.clone()), 0..4).prop_map(Value::map),
-            (text(), inner).prop_map(|(name, value)| Value::map([(Value::text(name), value)])),
+            (arb_text(), inner).prop_map(|(name, value)| Value::map([(Value::text(name), value)])),
         ]
     })
 }
 
-fn event() -> impl Strategy<Value = Event> {
+fn arb_event() -> impl Strategy<Value = Event> {
     let process = prop_oneof![
         any::<u64>().prop_map(Actor::Process),
-        text().prop_map(|name| Actor::Other(name.into())),
+        arb_text().prop_map(|name| Actor::Other(name.into())),
         Just(Actor::Other("nemesis".into()))
     ];
     let kind = proptest::sample::select(vec![Kind::Invoke, Kind::Ok, Kind::Fail, Kind::Info]);
-    let names = (proptest::option::of(text()), text(), proptest::option::of(text()));
+    let names = (proptest::option::of(arb_text()), arb_text(), proptest::option::of(arb_text()));
     let time = (any::<u64>(), 0..1_000_000_000_u32);
-    (any::<u64>(), time, process, kind, names, value(), value()).prop_map(
+    (any::<u64>(), time, process, kind, names, arb_value(), arb_value()).prop_map(
         |(index, (seconds, nanos), process, kind, (node, f, error), key, value)| Event {
             index,
             time: Duration::new(seconds, nanos),
@@ -66,7 +66,7 @@ fn event() -> impl Strategy<Value = Event> {
     )
 }
 
-fn written(format: Format, history: &History) -> Vec<u8> {
+fn serialize(format: Format, history: &History) -> Vec<u8> {
     let mut bytes = Vec::new();
     write(format, history, &mut bytes).unwrap();
     bytes
@@ -74,12 +74,12 @@ fn written(format: Format, history: &History) -> Vec<u8> {
 
 proptest! {
     #[test]
-    fn our_own_formats_read_back_what_was_written(events in proptest::collection::vec(event(), 0..6)) {
+    fn native_formats_round_trip(events in proptest::collection::vec(arb_event(), 0..6)) {
         let history = History { events };
         for format in [Format::Jsonl, Format::Csv] {
-            let bytes = written(format, &history);
-            let found = read(&bytes[..], Some(format)).unwrap();
-            prop_assert_eq!(&found.history, &history, "{}", String::from_utf8_lossy(&bytes));
+            let bytes = serialize(format, &history);
+            let imported = read(&bytes[..], Some(format)).unwrap();
+            prop_assert_eq!(&imported.history, &history, "{}", String::from_utf8_lossy(&bytes));
             if !history.events.is_empty() {
                 prop_assert_eq!(detect(&bytes), Some(format));
             }
@@ -87,89 +87,93 @@ proptest! {
     }
 
     #[test]
-    fn edn_reads_back_what_was_written(events in proptest::collection::vec(event(), 0..6)) {
+    fn edn_round_trips(events in proptest::collection::vec(arb_event(), 0..6)) {
         // in EDN the place is the index, and times past 2^64 ns are decoration that is lost
         let mut history = History { events };
         for (index, event) in (0..).zip(&mut history.events) {
             event.index = index;
             event.time = Duration::from_nanos(event.time.as_secs());
         }
-        let bytes = written(Format::Edn, &history);
-        let found = read(&bytes[..], Some(Format::Edn)).unwrap();
-        prop_assert_eq!(&found.history, &history, "{}", String::from_utf8_lossy(&bytes));
+        let bytes = serialize(Format::Edn, &history);
+        let imported = read(&bytes[..], Some(Format::Edn)).unwrap();
+        prop_assert_eq!(&imported.history, &history, "{}", String::from_utf8_lossy(&bytes));
     }
 }
 
 /// The events of `text` as `process kind f key value error`, after its format was detected.
-fn check(format: Format, text: &str, expected: &[&str]) -> Imported {
-    let found = read(text.as_bytes(), None).unwrap();
-    assert_eq!(found.format, format);
-    let process = |actor: &Actor| match actor {
-        Actor::Process(process) => process.to_string(),
+fn assert_reads_as(format: Format, text: &str, expected: &[&str]) -> Imported {
+    let imported = read(text.as_bytes(), None).unwrap();
+    assert_eq!(imported.format, format);
+    let format_process = |actor: &Actor| match actor {
+        Actor::Process(format_process) => format_process.to_string(),
         Actor::Other(name) => name.to_string(),
     };
-    let show = |e: &Event| {
+    let format_event = |e: &Event| {
         let error = e.error.as_deref().unwrap_or("-");
-        format!("{} {} {} {} {} {error}", process(&e.process), own::kind_name(e.kind), e.f, e.key, e.value)
+        format!("{} {} {} {} {} {error}", format_process(&e.process), native::kind_name(e.kind), e.f, e.key, e.value)
     };
-    assert_eq!(found.history.events.iter().map(show).collect::<Vec<_>>(), expected);
-    found
+    assert_eq!(imported.history.events.iter().map(format_event).collect::<Vec<_>>(), expected);
+    imported
 }
 
 #[test]
-fn what_an_answer_says_was_written_was_written() {
-    let maps = |answer: &str| {
-        format!("{{:type :invoke :f :enqueue :process 0}} {{:type :ok :f :enqueue :process 0 :value {answer}}}")
+fn invocation_without_a_value_takes_the_completion_value() {
+    let edn_with = |response: &str| {
+        format!("{{:type :invoke :f :enqueue :process 0}} {{:type :ok :f :enqueue :process 0 :value {response}}}")
     };
-    let found = check(Format::Edn, &maps("2"), &["0 invoke enqueue nil 2 -", "0 ok enqueue nil 2 -"]);
-    assert!(found.warnings[0].starts_with("event 1 (and possibly others) completed with a different value"));
-    check(Format::Edn, &maps("nil"), &["0 invoke enqueue nil nil -", "0 ok enqueue nil nil -"]);
+    let imported = assert_reads_as(Format::Edn, &edn_with("2"), &["0 invoke enqueue nil 2 -", "0 ok enqueue nil 2 -"]);
+    assert!(imported.warnings[0].starts_with("event 1 (and possibly others) completed with a different value"));
+    assert_reads_as(Format::Edn, &edn_with("nil"), &["0 invoke enqueue nil nil -", "0 ok enqueue nil nil -"]);
     let refused = "{\"refused\" 3}";
-    check(Format::Edn, &maps(refused), &["0 invoke enqueue nil nil -", &format!("0 ok enqueue nil {refused} -")]);
+    assert_reads_as(
+        Format::Edn,
+        &edn_with(refused),
+        &["0 invoke enqueue nil nil -", &format!("0 ok enqueue nil {refused} -")],
+    );
 }
 
 #[test]
-fn sets_are_equal_in_whatever_order_they_are_written() {
+fn sets_are_equal_regardless_of_element_order() {
     let maps =
         "{:type :invoke :f :write :process 0 :value #{2 [1 0] 1}}{:type :ok :f :write :process 0 :value #{1 2 [1 0]}}";
-    check(Format::Edn, maps, &["0 invoke write nil [1 2 [1 0]] -", "0 ok write nil [1 2 [1 0]] -"]);
+    assert_reads_as(Format::Edn, maps, &["0 invoke write nil [1 2 [1 0]] -", "0 ok write nil [1 2 [1 0]] -"]);
 }
 
 #[test]
-fn a_keyword_a_string_and_a_symbol_are_three_values_where_a_file_mixes_them() {
-    let values = |written: &[&str]| {
+fn distinguishes_keywords_strings_and_symbols_in_mixed_files() {
+    let values = |literals: &[&str]| {
         let event = |value: &&str| format!("{{:type :invoke :f \"write\" :process 0 :value {value}}}");
-        let text: String = written.iter().map(event).collect();
-        let found = read(text.as_bytes(), Some(Format::Edn)).unwrap().history;
-        found.events.into_iter().map(|event| event.value).collect::<Vec<_>>()
+        let text: String = literals.iter().map(event).collect();
+        let imported = read(text.as_bytes(), Some(Format::Edn)).unwrap().history;
+        imported.events.into_iter().map(|event| event.value).collect::<Vec<_>>()
     };
-    for alone in [":b", "\"b\"", "b"] {
-        assert_eq!(values(&[alone, alone]), ["b".into(), "b".into()], "{alone}, as written in initial values");
+    for literal in [":b", "\"b\"", "b"] {
+        assert_eq!(values(&[literal, literal]), ["b".into(), "b".into()], "{literal}, as written in initial values");
     }
     let mixed = values(&[":b", "\"b\"", "b", ":b", "\"b\""]);
     assert!(mixed[0] != mixed[1] && mixed[0] != mixed[2] && mixed[1] != mixed[2], "{mixed:?}");
     assert_eq!((&mixed[0], &mixed[1]), (&mixed[3], &mixed[4]));
     // names of steps and of fields are written either way
-    let named = values(&["[[\"r\" 1 nil] {:to 1}]", "[[:r 1 nil] {\"to\" 1}]"]);
-    assert_eq!(named[0], named[1]);
+    let name_values = values(&["[[\"r\" 1 nil] {:to 1}]", "[[:r 1 nil] {\"to\" 1}]"]);
+    assert_eq!(name_values[0], name_values[1]);
 }
 
 #[test]
-fn reads_edn_in_every_shape() {
+fn reads_edn_streams_vectors_and_lists() {
     let expected = ["0 invoke read nil nil -", "0 fail read nil nil timed-out", "nemesis info start nil [1 2] -"];
     let maps = "{:type :invoke, :f :read, :process 0, :index 9}\n#jepsen.history.Op{:type :fail :f :read\n :process 0 \
                 :error :timed-out :exception {:via [{:at [a b \\] \"]\"]}]}} ; }\n#_{:type :ok} {:f :start, :type :info, \
                 :process :nemesis, :value #{1 2}}";
-    check(Format::Edn, maps, &expected);
-    check(Format::Edn, &format!("; first\n[{maps}]\n; last"), &expected);
-    check(Format::Edn, &format!("({maps})"), &expected);
+    assert_reads_as(Format::Edn, maps, &expected);
+    assert_reads_as(Format::Edn, &format!("; first\n[{maps}]\n; last"), &expected);
+    assert_reads_as(Format::Edn, &format!("({maps})"), &expected);
 }
 
 #[test]
-fn a_log_line_of_a_failure_shows_the_error_in_place_of_the_value() {
+fn reads_the_error_from_the_value_position_of_a_failed_log_line() {
     let log = "INFO  jepsen.core - {:x 1}\nINFO  jepsen.util - 0\t:invoke\t:cas\t[1 2]\nINFO  jepsen.util - :nemesis\t\
                :info\t:start\t\"Cut off {:n2 #{:n5}}\"\nINFO  jepsen.util - 0   :info   :cas   :timed-out\n0\t:invoke\t:read\tnil\n";
-    let found = check(
+    let imported = assert_reads_as(
         Format::JepsenLog,
         log,
         &[
@@ -178,16 +182,16 @@ fn a_log_line_of_a_failure_shows_the_error_in_place_of_the_value() {
             "0 info cas nil [1 2] timed-out",
         ],
     );
-    assert_eq!(found.warnings, ["ignored 2 lines that do not log an operation"]);
+    assert_eq!(imported.warnings, ["ignored 2 lines that do not log an operation"]);
 }
 
 #[test]
 fn reads_the_logs_of_newer_jepsen_and_history_txt() {
-    let newer = "2022-07-28 07:56:05,331{GMT}\tINFO\t[jepsen worker 4] jepsen.util: [ 183823060135 ] 109\t:invoke\t:write\t3\n\
+    let newer_log = "2022-07-28 07:56:05,331{GMT}\tINFO\t[jepsen worker 4] jepsen.util: [ 183823060135 ] 109\t:invoke\t:write\t3\n\
                  2022-07-28 07:56:05,331{GMT}\tINFO\t[jepsen worker 4] jepsen.util: [ 183823060136 ] 109\t:info\t:write\t3\t:timeout\n";
-    check(Format::JepsenLog, newer, &["109 invoke write nil 3 -", "109 info write nil 3 timeout"]);
+    assert_reads_as(Format::JepsenLog, newer_log, &["109 invoke write nil 3 -", "109 info write nil 3 timeout"]);
     let txt = ":nemesis\t:info\t:add-server\t\"n5\"\n2\t:invoke\t:read\tnil\n2\t:fail\t:read\tnil\n";
-    check(
+    assert_reads_as(
         Format::JepsenLog,
         txt,
         &["nemesis info add-server nil \"n5\" -", "2 invoke read nil nil -", "2 fail read nil nil -"],
@@ -198,38 +202,38 @@ fn reads_the_logs_of_newer_jepsen_and_history_txt() {
 fn reads_the_json_of_elle_cli_and_of_jepsen_in_java() {
     let array = r#"[{"type":"invoke","value":[["w","x",2]],"process":0,"index":1},
         {"type":"ok","f":"txn","value":[["w","x",2]],"process":0,"index":2}]"#;
-    check(Format::Json, array, &["0 invoke txn nil [[\"w\" \"x\" 2]] -", "0 ok txn nil [[\"w\" \"x\" 2]] -"]);
+    assert_reads_as(Format::Json, array, &["0 invoke txn nil [[\"w\" \"x\" 2]] -", "0 ok txn nil [[\"w\" \"x\" 2]] -"]);
     let lines = "{\"process\":5,\"type\":\"INVOKE\",\"value\":0,\"f\":\"READ\",\"time\":1.6E12,\"index\":-1}\n\
                  {\"process\":5,\"type\":\"OK\",\"value\":63,\"f\":\"READ\",\"time\":1.600000000002E12,\"index\":-1}\n";
-    let found = check(Format::Ndjson, lines, &["5 invoke read nil nil -", "5 ok read nil 63 -"]);
-    assert_eq!(found.history.events[1].time, Duration::from_millis(2));
+    let imported = assert_reads_as(Format::Ndjson, lines, &["5 invoke read nil nil -", "5 ok read nil 63 -"]);
+    assert_eq!(imported.history.events[1].time, Duration::from_millis(2));
 }
 
 #[test]
-fn the_array_of_elle_cli_is_json_and_its_numbers_are_json_s() {
+fn elle_cli_array_follows_json_syntax_and_number_rules() {
     let operation = |value: &str| format!(r#"{{"type":"invoke","f":"write","process":0,"value":{value}}}"#);
     let values = |array: String| {
-        let found = read(array.as_bytes(), Some(Format::Json)).map_err(|error| error.to_string())?;
-        Ok(found.history.events.iter().map(|event| event.value.to_string()).collect::<Vec<_>>().join(" "))
+        let imported = read(array.as_bytes(), Some(Format::Json)).map_err(|error| error.to_string())?;
+        Ok(imported.history.events.iter().map(|event| event.value.to_string()).collect::<Vec<_>>().join(" "))
     };
-    let one = operation("1");
-    let refused = |reason: &str| Err(format!("line 1: {reason}"));
-    assert_eq!(values(format!("[{one}, {}]", operation("-2.00"))), Ok("1 -2".to_owned()));
+    let write_one = operation("1");
+    let line_1_error = |reason: &str| Err(format!("line 1: {reason}"));
+    assert_eq!(values(format!("[{write_one}, {}]", operation("-2.00"))), Ok("1 -2".to_owned()));
     assert_eq!(values(format!("[{}]", operation("1.50"))), Ok("1.50".to_owned()));
-    assert_eq!(values(format!("[{one} {one}]")), refused("expected `,` or `]` after an operation"));
-    assert_eq!(values(format!("[{one},]")), refused("expected an object for an operation after the `,`"));
-    assert_eq!(values(format!("[,{one}]")), refused("expected an object for an operation"));
-    assert_eq!(values(format!("[{one}")), refused("the file ends before the closing `]`"));
+    assert_eq!(values(format!("[{write_one} {write_one}]")), line_1_error("expected `,` or `]` after an operation"));
+    assert_eq!(values(format!("[{write_one},]")), line_1_error("expected an object for an operation after the `,`"));
+    assert_eq!(values(format!("[,{write_one}]")), line_1_error("expected an object for an operation"));
+    assert_eq!(values(format!("[{write_one}")), line_1_error("the file ends before the closing `]`"));
 }
 
 #[test]
-fn lines_of_objects_without_an_index_are_others_and_clients_may_have_names() {
+fn reads_json_lines_without_an_index_as_ndjson_with_named_clients() {
     let lines = "{\"process\":\"client-0\",\"type\":\"invoke\",\"f\":\"read\"}\n\
                  {\"process\":\"client-0\",\"type\":\"ok\",\"f\":\"read\",\"value\":1}\n";
-    let found = read(lines.as_bytes(), None).unwrap();
-    assert_eq!(found.format, Format::Ndjson);
-    assert_eq!(found.history.operations().unwrap().len(), 1);
-    assert_eq!(found.warnings, ["named clients were given process numbers: `client-0` is process 0"]);
+    let imported = read(lines.as_bytes(), None).unwrap();
+    assert_eq!(imported.format, Format::Ndjson);
+    assert_eq!(imported.history.operations().unwrap().len(), 1);
+    assert_eq!(imported.warnings, ["named clients were given process numbers: `client-0` is process 0"]);
 }
 
 #[test]
@@ -240,38 +244,38 @@ fn reads_bare_transactions_session_by_session_without_real_time() {
         "1 invoke txn nil [[\"r\" 0 nil] [\"w\" 0 2]] -",
         "1 ok txn nil [[\"r\" 0 1] [\"w\" 0 2]] -",
     ];
-    assert!(!check(Format::Plume, "w(0,1,0,0)\nr(0,1,1,7)\nw(0,2,1,7)\n", &expected).real_time);
-    assert!(!check(Format::AwditTest, "w 0 1\n=====\nr 0 1\nw 0 2\n", &expected).real_time);
+    assert!(!assert_reads_as(Format::Plume, "w(0,1,0,0)\nr(0,1,1,7)\nw(0,2,1,7)\n", &expected).real_time);
+    assert!(!assert_reads_as(Format::AwditTest, "w 0 1\n=====\nr 0 1\nw 0 2\n", &expected).real_time);
 }
 
 #[test]
-fn completions_without_processes_find_their_invocations() {
+fn matches_completions_to_invocations_without_processes() {
     let edn = "{:type :invoke :f :read :value [[:r 0 nil] [:r 1 nil]]} {:type :invoke :f :read :value [[:r 1 nil] [:r 0 nil]]}
         {:type :ok :f :read :value [[:r 1 5] [:r 0 nil]]} {:type :ok :f :read :value [[:r 0 6] [:r 1 nil]]}";
-    let named = "{:type :info :process :nemesis :f :start}";
-    for (nemesis, others) in [("", 0), (named, 1)] {
-        let found = read(format!("{nemesis}{edn}").as_bytes(), None).unwrap();
-        let processes: Vec<_> = found.history.events.iter().map(|event| event.process.clone()).collect();
-        assert_eq!(processes[others..], [0, 1, 1, 0].map(Actor::Process));
+    let nemesis_event = "{:type :info :process :nemesis :f :start}";
+    for (nemesis, nemesis_count) in [("", 0), (nemesis_event, 1)] {
+        let imported = read(format!("{nemesis}{edn}").as_bytes(), None).unwrap();
+        let processes: Vec<_> = imported.history.events.iter().map(|event| event.process.clone()).collect();
+        assert_eq!(processes[nemesis_count..], [0, 1, 1, 0].map(Actor::Process));
     }
 }
 
 #[test]
-fn gzip_is_unpacked() {
-    let mut packed = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
-    packed.write_all(b"w(0,1,0,0)\n").unwrap();
-    assert_eq!(read(&packed.finish().unwrap()[..], None).unwrap().format, Format::Plume);
+fn decompresses_gzip() {
+    let mut encoder = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
+    encoder.write_all(b"w(0,1,0,0)\n").unwrap();
+    assert_eq!(read(&encoder.finish().unwrap()[..], None).unwrap().format, Format::Plume);
 }
 
 #[test]
-fn errors_name_the_line_and_the_reason() {
+fn errors_include_the_line_and_the_reason() {
     let reason = |format, text: &[u8]| read(text, Some(format)).unwrap_err().to_string();
     let line = r#"{"index":0,"process":0,"type":"invoke","f":"read"}"#;
-    let bad = |more: &str| reason(Format::Jsonl, format!("{line}\n{more}").as_bytes());
-    assert_eq!(bad("{\"index\":1}"), "line 2: `process` is missing");
-    assert_eq!(bad("{\"indx\":1}"), "line 2: unknown field `indx`");
-    assert_eq!(bad("{\"index\":1,\"index\":2}"), "line 2: duplicate field `index`");
-    assert_eq!(bad("{\"value\":[1}"), "line 2: expected `,` or `]`, found `}`");
+    let second_line_error = |second_line: &str| reason(Format::Jsonl, format!("{line}\n{second_line}").as_bytes());
+    assert_eq!(second_line_error("{\"index\":1}"), "line 2: `process` is missing");
+    assert_eq!(second_line_error("{\"indx\":1}"), "line 2: unknown field `indx`");
+    assert_eq!(second_line_error("{\"index\":1,\"index\":2}"), "line 2: duplicate field `index`");
+    assert_eq!(second_line_error("{\"value\":[1}"), "line 2: expected `,` or `]`, found `}`");
     assert_eq!(reason(Format::Edn, b"{:type :ok\n :value \"\xff\"}"), "line 2: invalid UTF-8 at byte 20 of the record");
     assert_eq!(
         reason(Format::Edn, b"\n{:type :odd}"),
@@ -289,20 +293,20 @@ fn errors_name_the_line_and_the_reason() {
 }
 
 #[test]
-fn utf_16_is_read_as_what_it_says() {
+fn reads_utf_16() {
     let event = r#"{"index":0,"process":0,"type":"invoke","f":"read","key":"ä"}"#;
-    let wide: Vec<u8> = event.encode_utf16().flat_map(u16::to_le_bytes).collect();
-    let marked = [b"\xff\xfe", &wide[..]].concat();
-    assert_eq!(read(&marked[..], None), read(event.as_bytes(), None));
-    assert!(read(&marked[..marked.len() - 1], None).unwrap_err().reason.contains("invalid UTF-16"));
+    let utf16_bytes: Vec<u8> = event.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    let with_bom = [b"\xff\xfe", &utf16_bytes[..]].concat();
+    assert_eq!(read(&with_bom[..], None), read(event.as_bytes(), None));
+    assert!(read(&with_bom[..with_bom.len() - 1], None).unwrap_err().reason.contains("invalid UTF-16"));
 }
 
 #[test]
-fn nesting_length_and_memory_are_bounded() {
-    let deep = |open: &str| format!("{{\"value\":{}", open.repeat(1_000_000));
+fn enforces_depth_length_and_memory_limits() {
+    let deeply_nested = |open: &str| format!("{{\"value\":{}", open.repeat(1_000_000));
     for (format, text) in [
-        (Format::Jsonl, deep("[")),
-        (Format::Json, format!("[{}", deep("[") + &"]".repeat(1_000_000) + "}]")),
+        (Format::Jsonl, deeply_nested("[")),
+        (Format::Json, format!("[{}", deeply_nested("[") + &"]".repeat(1_000_000) + "}]")),
         (Format::Edn, format!("{{:value {} {} }}", "[".repeat(1_000_000), "]".repeat(1_000_000))),
         (Format::Edn, format!("{{:value {} 1}}", "#a ".repeat(1_000_000))),
         (Format::Edn, format!("{{:value {} 1}}", "#_ ".repeat(1_000_000))),
@@ -312,12 +316,12 @@ fn nesting_length_and_memory_are_bounded() {
     let limits = Limits { record_bytes: 1000, memory_bytes: 10_000, ..Limits::default() };
     for format in Format::ALL {
         let endless = std::io::BufReader::new(std::io::repeat(b'{'));
-        let found = read_within(endless, Some(format), limits);
-        assert!(found.is_err(), "{format}");
+        let imported = read_with_limits(endless, Some(format), limits);
+        assert!(imported.is_err(), "{format}");
     }
     let endless = "{\"index\":0,\"process\":0,\"type\":\"info\",\"f\":\"x\",\"value\":[[],[],[]]}\n".repeat(1000);
-    let found = read_within(endless.as_bytes(), Some(Format::Jsonl), limits);
-    assert!(found.unwrap_err().reason.contains("memory"));
+    let imported = read_with_limits(endless.as_bytes(), Some(Format::Jsonl), limits);
+    assert!(imported.unwrap_err().reason.contains("memory"));
 }
 
 #[test]
@@ -325,12 +329,12 @@ fn tuples_are_split_into_keys() {
     let edn = "{:process 0 :type :invoke :f :cas :value [7 [1 2]]} {:process 0 :type :info :f :cas :value nil}
         {:process 1 :type :invoke :f :read :value [8 nil]} {:process 1 :type :ok :f :read :value [8 3]}";
     let history = independent::split(read(edn.as_bytes(), None).unwrap().history);
-    let shown: Vec<_> = history.events.iter().map(|event| format!("{}: {}", event.key, event.value)).collect();
-    assert_eq!(shown, ["7: [1 2]", "7: nil", "8: nil", "8: 3"]);
+    let actual: Vec<_> = history.events.iter().map(|event| format!("{}: {}", event.key, event.value)).collect();
+    assert_eq!(actual, ["7: [1 2]", "7: nil", "8: nil", "8: 3"]);
 }
 
 #[test]
-fn format_names_read_back() {
+fn format_names_round_trip() {
     for format in Format::ALL {
         assert_eq!(format.to_string().parse(), Ok(format));
     }

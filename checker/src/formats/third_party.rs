@@ -7,16 +7,16 @@ use std::time::Duration;
 
 use super::FormatError;
 use super::columns::Column;
-use super::cursor::Shared;
-use super::durations::Lengths;
-use super::endings::Results;
+use super::cursor::ReadContext;
+use super::durations::DurationColumn;
 use super::fields::Fields;
-use super::order::{self, Doubt, Lines};
-use super::own::whole;
-use super::steps::{MergedTransaction, Steps};
-use super::times::Clock;
-use super::{answers, clients, columns, own};
-use crate::excerpt::shown;
+use super::native::parse_u64;
+use super::order::{self, LineMap, OrderConflict};
+use super::outcomes::ResultClassifier;
+use super::steps::{MergedTransaction, TransactionTable};
+use super::times::TimestampParser;
+use super::{clients, columns, native, write_results};
+use crate::excerpt::describe_value;
 use crate::{Actor, Event, History, Kind, Value};
 
 /// The events of a file so far.
@@ -24,113 +24,117 @@ use crate::{Actor, Event, History, Kind, Value};
 #[expect(clippy::struct_excessive_bools, reason = "each flag records an independent property of the file")]
 pub(super) struct Importer {
     events: Vec<Event>,
-    lines: Lines,
+    lines: LineMap,
     warnings: Vec<String>,
-    pub(super) clock: Clock,
-    pub(super) lengths: Lengths,
+    pub(super) clock: TimestampParser,
+    pub(super) duration_column: DurationColumn,
     /// Transactions of which each step is a row.
-    pub(super) steps: Steps,
+    pub(super) transactions: TransactionTable,
     /// What the results of others are.
-    pub(super) results: Results,
+    pub(super) result_classifier: ResultClassifier,
     /// Whether times are exactly what is written, and not since 1970.
-    exact: bool,
-    without_f: u64,
-    without_time: bool,
-    without_index: bool,
+    is_jepsen: bool,
+    missing_f_count: u64,
+    has_missing_time: bool,
+    has_missing_index: bool,
     /// Whether operations were written whole, in any order.
-    by_time: bool,
+    needs_time_sort: bool,
     /// The line of the first whole operation without a process; and whether any has one.
-    whole_without_process: Option<u64>,
-    whole_with_process: bool,
+    first_op_without_process: Option<u64>,
+    has_op_with_process: bool,
     /// The line of the first event without a process; and whether any has one.
-    without_process: Option<u64>,
-    with_process: bool,
+    first_event_without_process: Option<u64>,
+    has_event_with_process: bool,
     /// Whether keys stand in several tables or buckets.
     pub(super) has_stores: bool,
     /// Position of the first operation that is marked as final.
-    final_at: Option<usize>,
+    first_final_position: Option<usize>,
 }
 
 impl Importer {
     /// For a format of Jepsen's, whose times are nanoseconds.
-    pub(super) fn of_jepsen() -> Importer {
-        Importer { clock: Clock::of(0), exact: true, ..Importer::default() }
+    pub(super) fn for_jepsen() -> Importer {
+        Importer { clock: TimestampParser::with_unit(0), is_jepsen: true, ..Importer::default() }
     }
 
     /// Appends the operation that begins at `line`.
-    pub(super) fn push(&mut self, fields: Fields, line: u64, shared: &mut Shared) -> Result<(), String> {
-        shared.spend(size_of::<Event>())?;
+    pub(super) fn push(&mut self, fields: Fields, line: u64, shared: &mut ReadContext) -> Result<(), String> {
+        shared.charge_memory(size_of::<Event>())?;
         let position = self.events.len();
-        let found = fields.kind.as_text().and_then(|name| own::kind(name).or_else(|| self.other_kind(name)));
-        let kind =
-            found.ok_or_else(|| format!("`type` must be invoke, ok, fail or info, found {}", shown(&fields.kind)))?;
-        let process = self.process(fields.process, kind, line)?;
-        if fields.is_final == Value::Bool(true) && self.final_at.is_none() {
-            let is_its = |event: &Event| event.kind == Kind::Invoke && Some(&event.process) == process.as_ref();
-            let invocation = self.events.iter().rposition(is_its).filter(|_| kind != Kind::Invoke);
-            self.final_at = invocation.or(Some(position));
+        let parsed_kind =
+            fields.kind.as_text().and_then(|name| native::parse_kind(name).or_else(|| self.parse_kind_alias(name)));
+        let kind = parsed_kind.ok_or_else(|| {
+            format!("`type` must be invoke, ok, fail or info, found {}", describe_value(&fields.kind))
+        })?;
+        let process = self.parse_process(fields.process, kind, line)?;
+        if fields.is_final == Value::Bool(true) && self.first_final_position.is_none() {
+            let is_own_invocation =
+                |event: &Event| event.kind == Kind::Invoke && Some(&event.process) == process.as_ref();
+            let invocation = self.events.iter().rposition(is_own_invocation).filter(|_| kind != Kind::Invoke);
+            self.first_final_position = invocation.or(Some(position));
         }
         let f = match fields.f {
             Value::Text(f) => f,
             Value::Nil => {
-                self.without_f += 1;
-                shared.text("txn")
+                self.missing_f_count += 1;
+                shared.intern("txn")
             }
-            other => return Err(format!("`f` must be a name, found {}", shown(&other))),
+            other => return Err(format!("`f` must be a name, found {}", describe_value(&other))),
         };
-        let time = self.clock.nanoseconds(&fields.time).and_then(duration);
-        let index = whole(&fields.index);
-        self.without_time |= time.is_none();
-        self.without_index |= index.is_none();
-        self.lines.note(position, line);
+        let time = self.clock.parse_nanos(&fields.time).and_then(checked_duration);
+        let index = parse_u64(&fields.index);
+        self.has_missing_time |= time.is_none();
+        self.has_missing_index |= index.is_none();
+        self.lines.record(position, line);
         self.events.push(Event {
             index: index.unwrap_or(0),
             time: time.unwrap_or_default(),
             process: process.unwrap_or(Actor::Process(0)),
-            node: spoken(fields.node, shared),
+            node: to_optional_text(fields.node, shared),
             kind,
             f,
             key: fields.key,
             value: with_rebalances(fields.value, &fields.rebalances),
-            error: spoken(fields.error, shared),
+            error: to_optional_text(fields.error, shared),
         });
         Ok(())
     }
 
     /// The kind by a name that Jepsen does not use.
-    fn other_kind(&self, name: &str) -> Option<Kind> {
-        if self.exact { None } else { columns::kind(name) }
+    fn parse_kind_alias(&self, name: &str) -> Option<Kind> {
+        if self.is_jepsen { None } else { columns::parse_kind(name) }
     }
 
-    fn process(&mut self, process: Value, kind: Kind, line: u64) -> Result<Option<Actor>, String> {
+    fn parse_process(&mut self, process: Value, kind: Kind, line: u64) -> Result<Option<Actor>, String> {
         Ok(match process {
             Value::Nil => {
-                self.without_process.get_or_insert(line);
+                self.first_event_without_process.get_or_insert(line);
                 None
             }
             Value::Text(name) => {
                 // a nemesis is named even where nobody else is
-                self.with_process |= clients::is_client(&name, kind);
+                self.has_event_with_process |= clients::is_client(&name, kind);
                 Some(Actor::Other(name))
             }
             number => {
-                let wrong = || format!("`process` must be a non-negative integer or a name, found {}", shown(&number));
-                self.with_process = true;
-                Some(Actor::Process(whole(&number).ok_or_else(wrong)?))
+                let type_error =
+                    || format!("`process` must be a non-negative integer or a name, found {}", describe_value(&number));
+                self.has_event_with_process = true;
+                Some(Actor::Process(parse_u64(&number).ok_or_else(type_error)?))
             }
         })
     }
 
-    /// Appends a whole operation, of which `begun` and `ended` are the two times.
-    pub(super) fn push_whole(
+    /// Appends a whole operation, of which `invoke_event` and `completion_event` are the two times.
+    pub(super) fn push_operation(
         &mut self,
         (mut invocation, mut completion): (Fields, Option<Fields>),
         line: u64,
-        shared: &mut Shared,
+        shared: &mut ReadContext,
     ) -> Result<(), String> {
-        self.by_time = true;
+        self.needs_time_sort = true;
         if invocation.process.is_nil() {
-            self.whole_without_process.get_or_insert(line);
+            self.first_op_without_process.get_or_insert(line);
             // one of its own, until it is known which operations overlap
             let process = i64::try_from(self.events.len()).map_or(Value::Nil, Value::Int);
             if let Some(completion) = &mut completion {
@@ -138,19 +142,21 @@ impl Importer {
             }
             invocation.process = process;
         } else {
-            self.whole_with_process = true;
+            self.has_op_with_process = true;
         }
-        let mut timed = |fields: Fields, name: &str| {
-            if self.clock.nanoseconds(&fields.time).and_then(duration).is_some() {
+        let mut push_timed = |fields: Fields, name: &str| {
+            if self.clock.parse_nanos(&fields.time).and_then(checked_duration).is_some() {
                 return self.push(fields, line, shared);
             }
-            let how = "use nanoseconds, fractional seconds, or a timestamp such as 2024-05-01T12:00:00.001Z";
-            Err(format!("`{name}` must be a time, found {}; {how}", shown(&fields.time)))
+            let hint = "use nanoseconds, fractional seconds, or a timestamp such as 2024-05-01T12:00:00.001Z";
+            Err(format!("`{name}` must be a time, found {}; {hint}", describe_value(&fields.time)))
         };
-        timed(invocation, "start")?;
-        completion.map_or(Ok(()), |completion| timed(completion, "end"))?;
+        push_timed(invocation, "start")?;
+        completion.map_or(Ok(()), |completion| push_timed(completion, "end"))?;
         match &self.events[..] {
-            [.., begun, ended] if ended.kind != Kind::Invoke && ended.time < begun.time => {
+            [.., invoke_event, completion_event]
+                if completion_event.kind != Kind::Invoke && completion_event.time < invoke_event.time =>
+            {
                 Err("the operation ends before it starts".to_owned())
             }
             _ => Ok(()),
@@ -158,11 +164,11 @@ impl Importer {
     }
 
     /// Notes that the times of a column are in units of ten to that power of nanoseconds, if the file says so.
-    pub(super) fn counts_in(&mut self, column: Column, unit: Option<i32>, name: &str) {
+    pub(super) fn record_time_unit(&mut self, column: Column, unit: Option<i32>, name: &str) {
         if column != Column::Duration {
             self.clock.unit = self.clock.unit.or(unit);
-        } else if self.lengths.name.is_empty() {
-            self.lengths = Lengths { name: name.to_owned(), unit, guesses: false };
+        } else if self.duration_column.name.is_empty() {
+            self.duration_column = DurationColumn { name: name.to_owned(), unit, is_unit_inferred: false };
         }
     }
 
@@ -173,174 +179,187 @@ impl Importer {
 
     /// The history; an `Err` names the line if operations lack processes and these can't be derived, or if nobody can know in
     /// what order the events were.
-    pub(super) fn finish(mut self, shared: &mut Shared) -> Result<(History, Vec<String>), FormatError> {
-        self.end_steps(shared).map_err(|(line, reason)| FormatError { line, reason })?;
-        if let Some(line) = self.results.unread() {
+    pub(super) fn finish(mut self, shared: &mut ReadContext) -> Result<(History, Vec<String>), FormatError> {
+        self.flush_transactions(shared).map_err(|(line, reason)| FormatError { line, reason })?;
+        if let Some(line) = self.result_classifier.first_read_without_value() {
             let reason = "the results are status codes, so the values that were read are missing; add a column `value`"
                 .to_owned();
             return Err(FormatError { line, reason });
         }
-        self.warnings.extend(shared.left_out.remark());
-        if self.lengths.guesses {
-            self.warnings.push(format!("`{}` has no unit; assuming the unit of the timestamps", self.lengths.name));
+        self.warnings.extend(shared.ignored_fields.warning());
+        if self.duration_column.is_unit_inferred {
+            self.warnings
+                .push(format!("`{}` has no unit; assuming the unit of the timestamps", self.duration_column.name));
         }
         if self.has_stores {
             self.warnings.push("objects are identified by `table` and `key` together".to_owned());
         }
-        if self.without_f > 0 {
-            self.warnings.push(format!("{} events have no `f`; assuming `txn`", self.without_f));
+        if self.missing_f_count > 0 {
+            self.warnings.push(format!("{} events have no `f`; assuming `txn`", self.missing_f_count));
         }
-        self.warnings.extend(clients::number(&mut self.events));
-        if let Some(line) = self.without_process {
+        self.warnings.extend(clients::number_named_clients(&mut self.events));
+        if let Some(line) = self.first_event_without_process {
             let fail = |reason: String| FormatError { line, reason };
-            if self.with_process {
+            if self.has_event_with_process {
                 return Err(fail("`process` is missing, but other operations have one".to_owned()));
             }
-            clients::assign(&mut self.events).map_err(fail)?;
+            clients::infer_processes(&mut self.events).map_err(fail)?;
             self.warnings.push("no event has a `process`; completions were matched to invocations by value".to_owned());
         }
-        self.settle_order(shared)?;
-        if let Some(line) = self.whole_without_process {
-            if self.whole_with_process {
+        self.resolve_order(shared)?;
+        if let Some(line) = self.first_op_without_process {
+            if self.has_op_with_process {
                 let reason = "the process is missing, but other operations have one".to_owned();
                 return Err(FormatError { line, reason });
             }
-            clients::reuse(&mut self.events);
+            clients::reuse_processes(&mut self.events);
         }
-        self.settle_indices(shared);
-        self.settle_times();
-        if self.by_time {
-            self.warnings.extend(super::skew::remark(&self.events));
+        self.normalize_indices(shared);
+        self.normalize_times();
+        if self.needs_time_sort {
+            self.warnings.extend(super::skew::clock_skew_warning(&self.events));
         }
         self.warnings.extend(super::versions::strip(&mut self.events));
-        self.warnings.extend(answers::complete(&mut self.events));
-        self.warnings.extend(answers::unquote(&mut self.events));
+        self.warnings.extend(write_results::reconcile_values(&mut self.events));
+        self.warnings.extend(write_results::unify_quoted_numbers(&mut self.events));
         Ok((History { events: self.events }, self.warnings))
     }
 
     /// Appends the transactions that rows made. Without any times only the order of each process counts.
-    fn end_steps(&mut self, shared: &mut Shared) -> Result<(), (u64, String)> {
-        let steps = std::mem::take(&mut self.steps);
-        let are_timed = steps.are_timed();
-        shared.real_time &= are_timed || steps.is_empty();
+    fn flush_transactions(&mut self, shared: &mut ReadContext) -> Result<(), (u64, String)> {
+        let steps = std::mem::take(&mut self.transactions);
+        let are_timed = steps.has_timestamps();
+        shared.has_real_time_order &= are_timed || steps.is_empty();
         for MergedTransaction { line, invocation, completion, is_over } in steps.merge() {
-            let pushed = if are_timed {
-                self.push_whole((invocation, is_over.then_some(completion)), line, shared)
+            let push_result = if are_timed {
+                self.push_operation((invocation, is_over.then_some(completion)), line, shared)
             } else {
                 self.push(invocation, line, shared).and_then(|()| self.push(completion, line, shared))
             };
-            pushed.map_err(|reason| (line, reason))?;
+            push_result.map_err(|reason| (line, reason))?;
         }
         Ok(())
     }
 
     /// Puts the events in the order of their times, or else of their indices, if the file's own can't be the real one.
-    fn settle_order(&mut self, shared: &mut Shared) -> Result<(), FormatError> {
+    fn resolve_order(&mut self, shared: &mut ReadContext) -> Result<(), FormatError> {
         let time = |event: &Event| event.time.as_nanos();
         let index = |event: &Event| u128::from(event.index);
-        if self.by_time {
+        if self.needs_time_sort {
             if self.events.iter().all(|event| event.kind == Kind::Invoke) {
                 let reason = "no operation has an `end`, so no operation ever completed".to_owned();
-                return Err(FormatError { line: self.lines.of(0), reason });
+                return Err(FormatError { line: self.lines.line_of(0), reason });
             }
-            let (order, guessed) = order::sorted(&self.events, time);
-            if guessed {
-                let how = "some operations end exactly when others start; assuming that they ended first";
-                self.warnings.push(how.to_owned());
+            let (order, is_ambiguous) = order::sort_by_clock(&self.events, time);
+            if is_ambiguous {
+                let warning = "some operations end exactly when others start; assuming that they ended first";
+                self.warnings.push(warning.to_owned());
             }
-            self.put_in(&order);
-            shared.by_time = true;
+            self.reorder(&order);
+            shared.sorted_by_time = true;
             return Ok(());
         }
-        if !self.without_time {
-            let Some(doubt) = order::doubt(&self.events, time) else { return Ok(()) };
-            shared.by_time = self.settle(doubt, time, "time")?;
+        if !self.has_missing_time {
+            let Some(conflict) = order::find_order_conflict(&self.events, time) else { return Ok(()) };
+            shared.sorted_by_time = self.resolve_order_conflict(conflict, time, "time")?;
             return Ok(());
         }
         // indices may repeat and run back as they like, but not begin anew with another log
-        match order::doubt(&self.events, index) {
-            Some(Doubt::Joined(at) | Doubt::Perhaps(at)) if !self.without_index => {
-                self.settle(Doubt::Joined(at), index, "index").map(|_| ())
+        match order::find_order_conflict(&self.events, index) {
+            Some(OrderConflict::Concatenated(position) | OrderConflict::PossiblyConcatenated(position))
+                if !self.has_missing_index =>
+            {
+                self.resolve_order_conflict(OrderConflict::Concatenated(position), index, "index").map(|_| ())
             }
             _ => Ok(()),
         }
     }
 
     /// Sorts the events by `clock` where the file is made of several logs; says whether it did.
-    fn settle(&mut self, doubt: Doubt, clock: impl Fn(&Event) -> u128, name: &str) -> Result<bool, FormatError> {
-        let (Doubt::Joined(at) | Doubt::Perhaps(at) | Doubt::Mixed(at)) = doubt;
-        if self.exact && matches!(doubt, Doubt::Mixed(_)) {
+    fn resolve_order_conflict(
+        &mut self,
+        conflict: OrderConflict,
+        clock: impl Fn(&Event) -> u128,
+        field_name: &str,
+    ) -> Result<bool, FormatError> {
+        let (OrderConflict::Concatenated(position)
+        | OrderConflict::PossiblyConcatenated(position)
+        | OrderConflict::Unordered(position)) = conflict;
+        if self.is_jepsen && matches!(conflict, OrderConflict::Unordered(_)) {
             // one recorder wrote it, whatever its clock did
-            let line = self.lines.of(at);
+            let line = self.lines.line_of(position);
             self.warnings
                 .push(format!("line {line} has an earlier time than preceding lines; using the order of the lines"));
             return Ok(false);
         }
-        let (order, guessed) = order::sorted(&self.events, &clock);
+        let (order, is_ambiguous) = order::sort_by_clock(&self.events, &clock);
         // times may be equal, but not numbers that one counter gave
-        let counts_anew =
-            name == "index" && order.windows(2).any(|two| self.events[two[0]].index == self.events[two[1]].index);
-        let line = self.lines.of(at);
-        let flaw = if matches!(doubt, Doubt::Mixed(_)) {
+        let has_duplicate_index = field_name == "index"
+            && order.windows(2).any(|pair| self.events[pair[0]].index == self.events[pair[1]].index);
+        let line = self.lines.line_of(position);
+        let detail = if matches!(conflict, OrderConflict::Unordered(_)) {
             "and it is not the start of another log"
-        } else if order::turned_back(&self.events, &clock) {
+        } else if order::has_clock_regression(&self.events, &clock) {
             "and a process's own events are out of order too"
-        } else if guessed || counts_anew {
+        } else if is_ambiguous || has_duplicate_index {
             "and some values are equal, so the order is ambiguous"
         } else {
-            self.warnings
-                .push(format!("line {line} is out of order; sorted the lines by `{name}`, assuming a single clock"));
-            self.put_in(&order);
+            self.warnings.push(format!(
+                "line {line} is out of order; sorted the lines by `{field_name}`, assuming a single clock"
+            ));
+            self.reorder(&order);
             return Ok(true);
         };
-        if matches!(doubt, Doubt::Perhaps(_)) {
+        if matches!(conflict, OrderConflict::PossiblyConcatenated(_)) {
             return Ok(false);
         }
-        let how = format!("sort the lines chronologically, or remove `{name}` if they are already in order");
-        Err(FormatError { line, reason: format!("`{name}` is lower than in preceding lines, {flaw}; {how}") })
+        let hint = format!("sort the lines chronologically, or remove `{field_name}` if they are already in order");
+        Err(FormatError { line, reason: format!("`{field_name}` is lower than in preceding lines, {detail}; {hint}") })
     }
 
-    fn put_in(&mut self, order: &[usize]) {
-        self.final_at = self.final_at.and_then(|at| order.iter().position(|from| *from == at));
+    fn reorder(&mut self, order: &[usize]) {
+        self.first_final_position = self
+            .first_final_position
+            .and_then(|position| order.iter().position(|old_position| *old_position == position));
         let mut events: Vec<Option<Event>> = std::mem::take(&mut self.events).into_iter().map(Some).collect();
-        self.events = order.iter().filter_map(|at| events[*at].take()).collect();
+        self.events = order.iter().filter_map(|position| events[*position].take()).collect();
     }
 
     /// Events keep the index by which their file names them, if it counts upwards; else it is their place.
-    fn settle_indices(&mut self, shared: &mut Shared) {
-        if self.without_index || !self.events.is_sorted_by(|a, b| a.index < b.index) {
+    fn normalize_indices(&mut self, shared: &mut ReadContext) {
+        if self.has_missing_index || !self.events.is_sorted_by(|a, b| a.index < b.index) {
             for (index, event) in (0..).zip(&mut self.events) {
                 event.index = index;
             }
         }
-        shared.final_from = self.final_at.map(|at| self.events[at].index);
+        shared.final_from = self.first_final_position.map(|position| self.events[position].index);
     }
 
     /// Gives times their unit, and makes those since 1970 count from the first event.
-    fn settle_times(&mut self) {
+    fn normalize_times(&mut self) {
         let times = || self.events.iter().map(|event| event.time).filter(|time| !time.is_zero());
-        let (Some(first), Some(last), false) = (times().min(), times().max(), self.exact) else { return };
+        let (Some(first), Some(last), false) = (times().min(), times().max(), self.is_jepsen) else { return };
         let divisor = self.clock.divisor(first, last);
-        let in_unit = |time: Duration| duration_of(time.as_nanos() / divisor);
-        let origin = Some(in_unit(first)).filter(|first| *first > YEARS).unwrap_or_default();
+        let to_scaled = |time: Duration| saturating_duration(time.as_nanos() / divisor);
+        let origin = Some(to_scaled(first)).filter(|first| *first > MAX_RUN_DURATION).unwrap_or_default();
         for event in &mut self.events {
-            event.time = in_unit(event.time).saturating_sub(origin);
+            event.time = to_scaled(event.time).saturating_sub(origin);
         }
     }
 }
 
 /// No run lasts that long.
-pub(super) const YEARS: Duration = Duration::from_hours(10 * 365 * 24);
+pub(super) const MAX_RUN_DURATION: Duration = Duration::from_hours(10 * 365 * 24);
 
 /// What is too long to be one becomes the longest.
-pub(super) fn duration_of(nanoseconds: u128) -> Duration {
-    i128::try_from(nanoseconds).ok().and_then(duration).unwrap_or(Duration::MAX)
+pub(super) fn saturating_duration(nanoseconds: u128) -> Duration {
+    i128::try_from(nanoseconds).ok().and_then(checked_duration).unwrap_or(Duration::MAX)
 }
 
 /// The steps of an operation on logs and, as one more, the keys that changed hands meanwhile.
 fn with_rebalances(value: Value, rebalances: &Value) -> Value {
-    let (Value::List(steps), Some(all)) = (&value, rebalances.as_list()) else { return value };
-    let keys = all.iter().filter_map(|one| one.as_map()?.get(&Value::text("keys"))?.as_list());
+    let (Value::List(steps), Some(entries)) = (&value, rebalances.as_list()) else { return value };
+    let keys = entries.iter().filter_map(|entry| entry.as_map()?.get(&Value::text("keys"))?.as_list());
     let keys: Vec<Value> = keys.flatten().cloned().collect();
     if keys.is_empty() {
         return value;
@@ -350,17 +369,17 @@ fn with_rebalances(value: Value, rebalances: &Value) -> Value {
 }
 
 /// A name or an error in words.
-fn spoken(value: Value, shared: &mut Shared) -> Option<Arc<str>> {
+fn to_optional_text(value: Value, shared: &mut ReadContext) -> Option<Arc<str>> {
     match value {
         Value::Nil => None,
         Value::Text(text) => Some(text),
-        other => Some(shared.text(&other.to_string())),
+        other => Some(shared.intern(&other.to_string())),
     }
 }
 
 /// What is no time from 0 on is none.
-fn duration(nanoseconds: i128) -> Option<Duration> {
-    const SECOND: i128 = 1_000_000_000;
-    let rest = u32::try_from(nanoseconds.rem_euclid(SECOND)).ok()?;
-    Some(Duration::new(u64::try_from(nanoseconds.div_euclid(SECOND)).ok()?, rest))
+fn checked_duration(nanoseconds: i128) -> Option<Duration> {
+    const NANOS_PER_SEC: i128 = 1_000_000_000;
+    let subsec_nanos = u32::try_from(nanoseconds.rem_euclid(NANOS_PER_SEC)).ok()?;
+    Some(Duration::new(u64::try_from(nanoseconds.div_euclid(NANOS_PER_SEC)).ok()?, subsec_nanos))
 }

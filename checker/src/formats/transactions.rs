@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::mem::size_of;
 use std::time::Duration;
 
-use super::cursor::Shared;
+use super::cursor::ReadContext;
 use crate::{Actor, Event, History, Kind, Value};
 
 /// A read or a write of a transaction, as Elle calls it.
@@ -25,50 +25,55 @@ pub(super) struct Transaction {
 /// What one takes while it is read and as two values of two events.
 pub(super) const MICRO_OP_BYTES: usize = size_of::<MicroOp>() + 10 * size_of::<Value>();
 
-/// What is said of [`begin_at_zero`].
-pub(super) const BEGAN_AT_ZERO: &str =
+/// What is said of [`assume_initial_zero`].
+pub(super) const INITIAL_ZERO_WARNING: &str =
     "0 was read from a key that it was never written to; assuming that 0 is the initial value";
 
 /// Makes nothing of every 0 that was read from a key and that nobody wrote to it: there keys begin at 0. Says so.
-pub(super) fn begin_at_zero(sessions: &mut [(u64, Vec<Transaction>)]) -> Option<String> {
+pub(super) fn assume_initial_zero(sessions: &mut [(u64, Vec<Transaction>)]) -> Option<String> {
     const ZERO: Value = Value::Int(0);
-    let steps = sessions.iter().flat_map(|(_, all)| all).flat_map(|transaction| &transaction.steps);
-    let written: BTreeSet<Value> =
+    let steps = sessions.iter().flat_map(|(_, transactions)| transactions).flat_map(|transaction| &transaction.steps);
+    let keys_written_zero: BTreeSet<Value> =
         steps.filter(|step| step.write && step.value == ZERO).map(|step| step.key.clone()).collect();
-    let mut is_any = false;
-    for step in sessions.iter_mut().flat_map(|(_, all)| all).flat_map(|transaction| &mut transaction.steps) {
-        if !step.write && step.value == ZERO && !written.contains(&step.key) {
-            (step.value, is_any) = (Value::Nil, true);
+    let mut has_changed = false;
+    for step in
+        sessions.iter_mut().flat_map(|(_, transactions)| transactions).flat_map(|transaction| &mut transaction.steps)
+    {
+        if !step.write && step.value == ZERO && !keys_written_zero.contains(&step.key) {
+            (step.value, has_changed) = (Value::Nil, true);
         }
     }
-    is_any.then(|| BEGAN_AT_ZERO.to_owned())
+    has_changed.then(|| INITIAL_ZERO_WARNING.to_owned())
 }
 
 /// A whole number, or else the word itself.
-pub(super) fn word(text: &str, shared: &mut Shared) -> Value {
+pub(super) fn parse_token(text: &str, shared: &mut ReadContext) -> Value {
     let text = text.trim();
     match text.parse() {
         Ok(n) => Value::Int(n),
         Err(_) if text.trim_start_matches('-').bytes().all(|byte| byte.is_ascii_digit()) => {
-            Value::Number(shared.text(text))
+            Value::Number(shared.intern(text))
         }
-        Err(_) => Value::Text(shared.text(text)),
+        Err(_) => Value::Text(shared.intern(text)),
     }
 }
 
 /// The history of `sessions`, one after the other: each transaction is an invocation and its completion, each session a
 /// process of its number.
-pub(super) fn history(sessions: Vec<(u64, Vec<Transaction>)>, shared: &mut Shared) -> Result<History, String> {
-    let (f, read, write) = (shared.text("txn"), shared.text("r"), shared.text("w"));
+pub(super) fn build_history(
+    sessions: Vec<(u64, Vec<Transaction>)>,
+    shared: &mut ReadContext,
+) -> Result<History, String> {
+    let (f, read, write) = (shared.intern("txn"), shared.intern("r"), shared.intern("w"));
     let mut events = Vec::new();
     for (session, transactions) in sessions {
         for transaction in transactions {
-            shared.spend(2 * size_of::<Event>())?;
-            let value = |seen: bool| {
+            shared.charge_memory(2 * size_of::<Event>())?;
+            let steps_value = |include_results: bool| {
                 Value::list(transaction.steps.iter().map(|step| {
                     let name = Value::Text(if step.write { &write } else { &read }.clone());
-                    let value = if seen || step.write { step.value.clone() } else { Value::Nil };
-                    Value::list([name, step.key.clone(), value])
+                    let steps_value = if include_results || step.write { step.value.clone() } else { Value::Nil };
+                    Value::list([name, step.key.clone(), steps_value])
                 }))
             };
             let completion = if transaction.aborted { Kind::Fail } else { Kind::Ok };
@@ -81,7 +86,7 @@ pub(super) fn history(sessions: Vec<(u64, Vec<Transaction>)>, shared: &mut Share
                     kind,
                     f: f.clone(),
                     key: Value::Nil,
-                    value: value(kind == Kind::Ok),
+                    value: steps_value(kind == Kind::Ok),
                     error: None,
                 });
             }

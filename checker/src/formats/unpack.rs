@@ -6,78 +6,81 @@ use std::io::{self, BufRead, Read};
 use flate2::bufread::MultiGzDecoder;
 
 /// So little is unpacked however small it was.
-const SMALL_BYTES: u64 = 16 << 20;
+const RATIO_EXEMPT_BYTES: u64 = 16 << 20;
 
 /// How much is unpacked of a file that is packed with gzip, before it is taken for one that was made to fill a disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Unpacking {
+pub struct DecompressionLimits {
     /// The most bytes.
     pub most_bytes: u64,
     /// How many times as long as packed it may be.
     pub most_times: u64,
 }
 
-impl Default for Unpacking {
+impl Default for DecompressionLimits {
     /// 64 GiB, and 500 times. Histories become ten to thirty times as long, and sets that are polled again and again some
     /// hundred times; one byte repeated for ever a thousand times.
-    fn default() -> Unpacking {
-        Unpacking { most_bytes: 64 << 30, most_times: 500 }
+    fn default() -> DecompressionLimits {
+        DecompressionLimits { most_bytes: 64 << 30, most_times: 500 }
     }
 }
 
 /// What a packed file becomes; an `Err` where that is no history any more.
-pub(super) struct Unpacked<R> {
-    decoder: MultiGzDecoder<Counted<R>>,
-    given_bytes: u64,
-    bounds: Unpacking,
+pub(super) struct LimitedGzDecoder<R> {
+    decoder: MultiGzDecoder<CountingReader<R>>,
+    output_bytes: u64,
+    limits: DecompressionLimits,
 }
 
-impl<R: BufRead> Unpacked<R> {
-    pub(super) fn new(packed: R, bounds: Unpacking) -> Unpacked<R> {
-        let counted = Counted { inner: packed, taken_bytes: 0 };
-        Unpacked { decoder: MultiGzDecoder::new(counted), given_bytes: 0, bounds }
+impl<R: BufRead> LimitedGzDecoder<R> {
+    pub(super) fn new(compressed: R, limits: DecompressionLimits) -> LimitedGzDecoder<R> {
+        let reader = CountingReader { inner: compressed, consumed_bytes: 0 };
+        LimitedGzDecoder { decoder: MultiGzDecoder::new(reader), output_bytes: 0, limits }
     }
 }
 
-impl<R: BufRead> Read for Unpacked<R> {
+impl<R: BufRead> Read for LimitedGzDecoder<R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        let given = self.decoder.read(buffer)?;
-        self.given_bytes += given as u64;
-        let Unpacking { most_bytes, most_times } = self.bounds;
-        let usual_bytes = self.decoder.get_ref().taken_bytes.saturating_mul(most_times).max(SMALL_BYTES);
-        let flaw = if self.given_bytes > usual_bytes {
+        let bytes_read = self.decoder.read(buffer)?;
+        self.output_bytes += bytes_read as u64;
+        let DecompressionLimits { most_bytes, most_times } = self.limits;
+        let ratio_limit_bytes =
+            self.decoder.get_ref().consumed_bytes.saturating_mul(most_times).max(RATIO_EXEMPT_BYTES);
+        let message = if self.output_bytes > ratio_limit_bytes {
             format!("the file decompresses to more than {most_times} times its size, which exceeds the limit")
-        } else if self.given_bytes > most_bytes {
+        } else if self.output_bytes > most_bytes {
             format!("the file decompresses to more than {} MiB, which exceeds the limit", most_bytes >> 20)
         } else {
-            return Ok(given);
+            return Ok(bytes_read);
         };
-        Err(io::Error::other(format!("{flaw}; if it is a history, decompress it with `gunzip` and check the result")))
+        Err(io::Error::other(format!(
+            "{message}; if it is a history, decompress it with `gunzip` and check the result"
+        )))
     }
 }
 
 /// Bytes, counted as they are taken.
-struct Counted<R> {
+struct CountingReader<R> {
     inner: R,
-    taken_bytes: u64,
+    consumed_bytes: u64,
 }
 
-impl<R: BufRead> Read for Counted<R> {
+impl<R: BufRead> Read for CountingReader<R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        let taken = self.inner.read(buffer)?;
-        self.taken_bytes += taken as u64;
-        Ok(taken)
+        let bytes_read = self.inner.read(buffer)?;
+        self.consumed_bytes += bytes_read as u64;
+        Ok(bytes_read)
     }
 }
 
-impl<R: BufRead> BufRead for Counted<R> {
+impl<R: BufRead> BufRead for CountingReader<R> {
     fn fill_buf(&mut self) -> io::Result<&[u8]> {
         self.inner.fill_buf()
     }
 
-    fn consume(&mut self, taken: usize) {
-        self.inner.consume(taken);
-        self.taken_bytes += taken as u64;
+    fn consume(&mut self, amount: usize) {
+        self.inner.consume(amount);
+        self.consumed_bytes += amount as u64;
     }
 }
 
@@ -90,44 +93,49 @@ mod tests {
 
     use super::*;
 
-    const USUAL: Unpacking = Unpacking { most_bytes: 1 << 30, most_times: 50 };
+    const TEST_LIMITS: DecompressionLimits = DecompressionLimits { most_bytes: 1 << 30, most_times: 50 };
 
     #[test]
-    fn a_set_that_is_polled_again_and_again_is_unpacked() {
-        let shown = (0..1000).map(|n: i32| n.to_string()).collect::<Vec<_>>().join(",");
-        let polls = vec![format!("{{\"f\":\"read\",\"value\":[{shown}]}}\n"); 8000].concat();
-        let packed = packed(polls.as_bytes());
-        assert!(polls.len() > 16 << 20 && polls.len() / packed.len() > 50, "{} times", polls.len() / packed.len());
-        assert_eq!(read(&packed, Unpacking::default()), (polls.len(), None));
+    fn accepts_a_highly_compressible_set_history() {
+        let elements = (0..1000).map(|n: i32| n.to_string()).collect::<Vec<_>>().join(",");
+        let polls = vec![format!("{{\"f\":\"read\",\"value\":[{elements}]}}\n"); 8000].concat();
+        let compressed = compress(polls.as_bytes());
+        assert!(
+            polls.len() > 16 << 20 && polls.len() / compressed.len() > 50,
+            "{} times",
+            polls.len() / compressed.len()
+        );
+        assert_eq!(decompress(&compressed, DecompressionLimits::default()), (polls.len(), None));
     }
 
-    fn packed(unpacked: &[u8]) -> Vec<u8> {
+    fn compress(data: &[u8]) -> Vec<u8> {
         let mut encoder = GzEncoder::new(Vec::new(), Compression::default());
-        encoder.write_all(unpacked).unwrap();
+        encoder.write_all(data).unwrap();
         encoder.finish().unwrap()
     }
 
     /// How much was read, and why no more.
-    fn read(packed: &[u8], bounds: Unpacking) -> (usize, Option<String>) {
+    fn decompress(compressed: &[u8], limits: DecompressionLimits) -> (usize, Option<String>) {
         let mut bytes = Vec::new();
-        let read = Unpacked::new(packed, bounds).read_to_end(&mut bytes);
-        (bytes.len(), read.err().map(|error| error.to_string()))
+        let result = LimitedGzDecoder::new(compressed, limits).read_to_end(&mut bytes);
+        (bytes.len(), result.err().map(|error| error.to_string()))
     }
 
     #[test]
-    fn what_unpacks_to_much_more_than_a_history_does_is_refused_early() {
-        let (length, flaw) = read(&packed(&vec![b'\n'; 80 << 20]), USUAL);
-        assert!(length <= 16 << 20 && flaw.as_ref().is_some_and(|flaw| flaw.contains("50 times")), "{flaw:?}");
+    fn rejects_an_excessive_compression_ratio_early() {
+        let (length, error) = decompress(&compress(&vec![b'\n'; 80 << 20]), TEST_LIMITS);
+        assert!(length <= 16 << 20 && error.as_ref().is_some_and(|error| error.contains("50 times")), "{error:?}");
         assert_eq!(
-            read(&packed(&vec![b'\n'; 8 << 20]), USUAL),
+            decompress(&compress(&vec![b'\n'; 8 << 20]), TEST_LIMITS),
             (8 << 20, None),
             "the file is still below the size limit"
         );
     }
 
     #[test]
-    fn what_is_longer_than_the_limit_is_refused_with_what_to_do() {
-        let (_, flaw) = read(&packed(&vec![b'x'; 3 << 20]), Unpacking { most_bytes: 2 << 20, ..USUAL });
-        assert!(flaw.as_ref().is_some_and(|flaw| flaw.contains("2 MiB") && flaw.contains("gunzip")), "{flaw:?}");
+    fn rejects_oversized_output_with_a_hint() {
+        let (_, error) =
+            decompress(&compress(&vec![b'x'; 3 << 20]), DecompressionLimits { most_bytes: 2 << 20, ..TEST_LIMITS });
+        assert!(error.as_ref().is_some_and(|error| error.contains("2 MiB") && error.contains("gunzip")), "{error:?}");
     }
 }

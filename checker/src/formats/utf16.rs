@@ -8,50 +8,55 @@ pub(super) const LITTLE_ENDIAN_MARK: [u8; 2] = [0xff, 0xfe];
 pub(super) const BIG_ENDIAN_MARK: [u8; 2] = [0xfe, 0xff];
 
 /// Units that are decoded at a time.
-const UNITS: usize = 4096;
+const CHUNK_UNITS: usize = 4096;
 
 /// The text as UTF-8, its mark included.
-pub(super) struct Utf16<R> {
+pub(super) struct Utf16Reader<R> {
     inner: R,
-    unit: fn([u8; 2]) -> u16,
+    decode_unit: fn([u8; 2]) -> u16,
     /// The first half of a pair, whose second comes next.
-    half: Option<u16>,
+    pending_surrogate: Option<u16>,
     decoded: io::Cursor<Vec<u8>>,
 }
 
-impl<R: BufRead> Utf16<R> {
-    pub(super) fn new(inner: R, unit: fn([u8; 2]) -> u16) -> Utf16<R> {
-        Utf16 { inner, unit, half: None, decoded: io::Cursor::default() }
+impl<R: BufRead> Utf16Reader<R> {
+    pub(super) fn new(inner: R, decode_unit: fn([u8; 2]) -> u16) -> Utf16Reader<R> {
+        Utf16Reader { inner, decode_unit, pending_surrogate: None, decoded: io::Cursor::default() }
     }
 
     fn decode_more(&mut self) -> io::Result<()> {
-        let mut bytes = Vec::with_capacity(2 * UNITS);
-        self.inner.by_ref().take(2 * UNITS as u64).read_to_end(&mut bytes)?;
+        let mut bytes = Vec::with_capacity(2 * CHUNK_UNITS);
+        self.inner.by_ref().take(2 * CHUNK_UNITS as u64).read_to_end(&mut bytes)?;
         let (pairs, rest) = bytes.as_chunks::<2>();
-        let wrong = |what: &str| io::Error::new(io::ErrorKind::InvalidData, format!("invalid UTF-16: {what}"));
+        let invalid_data =
+            |detail: &str| io::Error::new(io::ErrorKind::InvalidData, format!("invalid UTF-16: {detail}"));
         if !rest.is_empty() {
-            return Err(wrong("the file ends inside a character"));
+            return Err(invalid_data("the file ends inside a character"));
         }
-        let mut units: Vec<u16> =
-            self.half.take().into_iter().chain(pairs.iter().map(|pair| (self.unit)(*pair))).collect();
+        let mut units: Vec<u16> = self
+            .pending_surrogate
+            .take()
+            .into_iter()
+            .chain(pairs.iter().map(|pair| (self.decode_unit)(*pair)))
+            .collect();
         if !pairs.is_empty() {
-            self.half = units.pop_if(|last| (0xd800..0xdc00).contains(last));
+            self.pending_surrogate = units.pop_if(|last| (0xd800..0xdc00).contains(last));
         }
-        let text = String::from_utf16(&units).map_err(|_| wrong("unpaired surrogate"))?;
+        let text = String::from_utf16(&units).map_err(|_| invalid_data("unpaired surrogate"))?;
         self.decoded = io::Cursor::new(text.into_bytes());
         Ok(())
     }
 }
 
-impl<R: BufRead> Read for Utf16<R> {
+impl<R: BufRead> Read for Utf16Reader<R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        let read = self.decoded.read(buffer)?;
-        if read > 0 || buffer.is_empty() {
-            return Ok(read);
+        let bytes_read = self.decoded.read(buffer)?;
+        if bytes_read > 0 || buffer.is_empty() {
+            return Ok(bytes_read);
         }
         self.decode_more()?;
         // only half of a pair may have come
-        if self.decoded.get_ref().is_empty() && self.half.is_some() {
+        if self.decoded.get_ref().is_empty() && self.pending_surrogate.is_some() {
             self.decode_more()?;
         }
         self.decoded.read(buffer)
@@ -62,25 +67,25 @@ impl<R: BufRead> Read for Utf16<R> {
 mod tests {
     use super::*;
 
-    fn read(text: &str, unit: fn([u8; 2]) -> u16, bytes: fn(u16) -> [u8; 2]) -> io::Result<String> {
-        let packed: Vec<u8> = text.encode_utf16().flat_map(bytes).collect();
-        let mut read = String::new();
-        Utf16::new(&packed[..], unit).read_to_string(&mut read).map(|_| read)
+    fn round_trip(text: &str, decode_unit: fn([u8; 2]) -> u16, encode_unit: fn(u16) -> [u8; 2]) -> io::Result<String> {
+        let encoded: Vec<u8> = text.encode_utf16().flat_map(encode_unit).collect();
+        let mut decoded = String::new();
+        Utf16Reader::new(&encoded[..], decode_unit).read_to_string(&mut decoded).map(|_| decoded)
     }
 
     #[test]
-    fn characters_of_two_units_are_whole_wherever_a_chunk_ends() {
-        for before in [0, 1, UNITS - 1, UNITS] {
-            let text = format!("{}😀ä", "x".repeat(before));
-            assert_eq!(read(&text, u16::from_le_bytes, u16::to_le_bytes).unwrap(), text);
-            assert_eq!(read(&text, u16::from_be_bytes, u16::to_be_bytes).unwrap(), text);
+    fn decodes_surrogate_pairs_across_chunk_boundaries() {
+        for prefix_len in [0, 1, CHUNK_UNITS - 1, CHUNK_UNITS] {
+            let text = format!("{}😀ä", "x".repeat(prefix_len));
+            assert_eq!(round_trip(&text, u16::from_le_bytes, u16::to_le_bytes).unwrap(), text);
+            assert_eq!(round_trip(&text, u16::from_be_bytes, u16::to_be_bytes).unwrap(), text);
         }
     }
 
     #[test]
-    fn what_is_cut_off_is_an_error() {
-        let mut read = Vec::new();
-        assert!(Utf16::new(&b"x\0y"[..], u16::from_le_bytes).read_to_end(&mut read).is_err());
-        assert!(Utf16::new(&b"\x3d\xd8"[..], u16::from_le_bytes).read_to_end(&mut read).is_err());
+    fn rejects_truncated_input() {
+        let mut output = Vec::new();
+        assert!(Utf16Reader::new(&b"x\0y"[..], u16::from_le_bytes).read_to_end(&mut output).is_err());
+        assert!(Utf16Reader::new(&b"\x3d\xd8"[..], u16::from_le_bytes).read_to_end(&mut output).is_err());
     }
 }

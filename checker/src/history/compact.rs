@@ -10,29 +10,31 @@ mod size;
 use std::sync::Arc;
 use std::time::Duration;
 
-pub(crate) use cells::{Cell, Cells, NIL};
+pub(crate) use cells::{Cell, CellStore, NIL};
 pub use size::HistorySize;
 
+#[doc(hidden)]
+pub use crate::compat::in_history_compact::*;
 use crate::history::Events;
 use crate::{Actor, Event, History, Kind};
 
 /// The events of a run, in the order in which they were recorded.
 #[derive(Clone, Debug, Default)]
-pub struct Compact {
-    pub(crate) cells: Cells,
+pub struct CompactHistory {
+    pub(crate) cells: CellStore,
     rows: Vec<Row>,
     values: Column<Cell>,
     keys: Column<Cell>,
     /// In nanoseconds.
     times: Column<u64>,
     /// How far each index is from the event's position.
-    shifts: Column<u64>,
+    index_offsets: Column<u64>,
     /// One more than the number of the node's name.
     nodes: Column<u32>,
     /// The numbers of errors, by position.
     errors: Vec<(u32, u32)>,
     /// Events of somebody else than a client, and those with numbers that are too large for a column.
-    others: Vec<(u32, Event)>,
+    overflow_events: Vec<(u32, Event)>,
 }
 
 /// What differs from event to event in any history.
@@ -40,19 +42,19 @@ pub struct Compact {
 struct Row {
     process: u32,
     /// The number of the operation's name and, in the lowest two bits, the kind.
-    what: u32,
+    f_and_kind: u32,
 }
 
 /// The process of an event among the others.
-const OTHER: u32 = u32::MAX;
+const OVERFLOW_PROCESS: u32 = u32::MAX;
 /// How many names of operations rows can hold.
-const MOST_NAMES: u32 = 1 << 30;
+const MAX_NAME_IDS: u32 = 1 << 30;
 
 const KINDS: [Kind; 4] = [Kind::Invoke, Kind::Ok, Kind::Fail, Kind::Info];
 
 /// A client's event in the words of the columns.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Plain {
+pub(crate) struct EncodedEvent {
     pub(crate) index: u64,
     pub(crate) time: u64,
     pub(crate) process: u32,
@@ -64,7 +66,7 @@ pub(crate) struct Plain {
     pub(crate) error: Option<u32>,
 }
 
-impl Compact {
+impl CompactHistory {
     /// How many events there are.
     pub fn len(&self) -> usize {
         self.rows.len()
@@ -77,143 +79,149 @@ impl Compact {
 
     /// Appends an event.
     pub fn push(&mut self, event: Event) {
-        if let Some(plain) = self.plain(&event) {
-            return self.push_plain(plain);
+        if let Some(encoded) = self.encode(&event) {
+            return self.push_encoded(encoded);
         }
-        self.others.push((small(self.len()), event));
-        self.rows.push(Row { process: OTHER, what: 0 });
+        self.overflow_events.push((to_u32(self.len()), event));
+        self.rows.push(Row { process: OVERFLOW_PROCESS, f_and_kind: 0 });
     }
 
-    fn plain(&mut self, event: &Event) -> Option<Plain> {
+    fn encode(&mut self, event: &Event) -> Option<EncodedEvent> {
         let Actor::Process(process) = event.process else { return None };
-        let process = u32::try_from(process).ok().filter(|process| *process != OTHER)?;
+        let process = u32::try_from(process).ok().filter(|process| *process != OVERFLOW_PROCESS)?;
         let time = u64::try_from(event.time.as_nanos()).ok()?;
-        Some(Plain {
+        Some(EncodedEvent {
             index: event.index,
             time,
             process,
             node: event.node.as_ref().map(|node| self.cells.text(node)),
             kind: event.kind,
-            f: Some(self.cells.text(&event.f)).filter(|f| *f < MOST_NAMES)?,
-            key: self.cells.cell(&event.key),
-            value: self.cells.cell(&event.value),
+            f: Some(self.cells.text(&event.f)).filter(|f| *f < MAX_NAME_IDS)?,
+            key: self.cells.encode(&event.key),
+            value: self.cells.encode(&event.value),
             error: event.error.as_ref().map(|error| self.cells.text(error)),
         })
     }
 
-    pub(crate) fn push_plain(&mut self, event: Plain) {
-        let at = self.len();
-        assert!(event.process != OTHER && event.f < MOST_NAMES, "the caller only passes values that fit the columns");
+    pub(crate) fn push_encoded(&mut self, event: EncodedEvent) {
+        let position = self.len();
+        assert!(
+            event.process != OVERFLOW_PROCESS && event.f < MAX_NAME_IDS,
+            "the caller only passes values that fit the columns"
+        );
         let kind = KINDS.iter().position(|kind| *kind == event.kind).expect("the kind is one of four variants");
-        self.rows.push(Row { process: event.process, what: event.f << 2 | small(kind) });
-        self.values.set(at, event.value);
-        self.keys.set(at, event.key);
-        self.times.set(at, event.time);
-        self.shifts.set(at, event.index.wrapping_sub(at as u64));
-        self.nodes.set(at, event.node.map_or(0, |node| node + 1));
+        self.rows.push(Row { process: event.process, f_and_kind: event.f << 2 | to_u32(kind) });
+        self.values.set(position, event.value);
+        self.keys.set(position, event.key);
+        self.times.set(position, event.time);
+        self.index_offsets.set(position, event.index.wrapping_sub(position as u64));
+        self.nodes.set(position, event.node.map_or(0, |node| node + 1));
         if let Some(error) = event.error {
-            self.errors.push((small(at), error));
+            self.errors.push((to_u32(position), error));
         }
     }
 
     /// The event at a position, which there has to be.
-    pub fn event(&self, at: usize) -> Event {
-        let mut event = Event::nothing();
-        self.write(at, &mut event);
+    pub fn event(&self, position: usize) -> Event {
+        let mut event = Event::placeholder();
+        self.decode_into(position, &mut event);
         event
     }
 
     /// Makes the event at a position of another one, of which most can stay.
     #[inline]
-    fn write(&self, at: usize, event: &mut Event) {
-        let row = self.rows[at];
-        if row.process == OTHER {
-            event.clone_from(self.other(at));
+    fn decode_into(&self, position: usize, event: &mut Event) {
+        let row = self.rows[position];
+        if row.process == OVERFLOW_PROCESS {
+            event.clone_from(self.overflow_event(position));
             return;
         }
-        let text = |number: u32| Arc::clone(self.cells.text_of(number));
-        event.index = Events::index(self, at);
-        event.time = Duration::from_nanos(self.times.get(at));
+        let text = |text_id: u32| Arc::clone(self.cells.text_by_id(text_id));
+        event.index = Events::index(self, position);
+        event.time = Duration::from_nanos(self.times.get(position));
         event.process = Actor::Process(row.process.into());
-        event.node = self.nodes.get(at).checked_sub(1).map(text);
-        event.kind = KINDS[row.what as usize & 3];
-        if !Arc::ptr_eq(&event.f, self.cells.text_of(row.what >> 2)) {
-            event.f = text(row.what >> 2);
+        event.node = self.nodes.get(position).checked_sub(1).map(text);
+        event.kind = KINDS[row.f_and_kind as usize & 3];
+        if !Arc::ptr_eq(&event.f, self.cells.text_by_id(row.f_and_kind >> 2)) {
+            event.f = text(row.f_and_kind >> 2);
         }
-        event.key = self.cells.value(self.keys.get(at));
-        event.value = self.cells.value(self.values.get(at));
-        event.error = by_position(&self.errors, at).copied().map(text);
+        event.key = self.cells.value(self.keys.get(position));
+        event.value = self.cells.value(self.values.get(position));
+        event.error = find_by_position(&self.errors, position).copied().map(text);
     }
 
-    pub(crate) fn other(&self, at: usize) -> &Event {
-        by_position(&self.others, at).expect("the value was stored earlier")
+    pub(crate) fn overflow_event(&self, position: usize) -> &Event {
+        find_by_position(&self.overflow_events, position).expect("the value was stored earlier")
     }
 
     /// About the memory that it takes, those of its events that are kept whole apart.
-    pub(crate) fn bytes(&self) -> usize {
-        let columns = self.values.bytes() + self.keys.bytes() + self.times.bytes() + self.shifts.bytes();
-        let rare = size_of_val(&*self.errors) + size_of_val(&*self.others);
-        size_of_val(&*self.rows) + columns + self.nodes.bytes() + rare + self.cells.bytes()
+    pub(crate) fn memory_bytes(&self) -> usize {
+        let column_bytes = self.values.memory_bytes()
+            + self.keys.memory_bytes()
+            + self.times.memory_bytes()
+            + self.index_offsets.memory_bytes();
+        let sparse_bytes = size_of_val(&*self.errors) + size_of_val(&*self.overflow_events);
+        size_of_val(&*self.rows) + column_bytes + self.nodes.memory_bytes() + sparse_bytes + self.cells.memory_bytes()
     }
 
     /// All events as a history.
     pub fn history(&self) -> History {
-        History { events: (0..self.len()).map(|at| self.event(at)).collect() }
+        History { events: (0..self.len()).map(|position| self.event(position)).collect() }
     }
 
     /// The kind of a client's event in the columns.
-    pub(crate) fn kind(&self, at: usize) -> Option<Kind> {
-        let row = self.rows[at];
-        (row.process != OTHER).then(|| KINDS[row.what as usize & 3])
+    pub(crate) fn kind(&self, position: usize) -> Option<Kind> {
+        let row = self.rows[position];
+        (row.process != OVERFLOW_PROCESS).then(|| KINDS[row.f_and_kind as usize & 3])
     }
 
     /// The number of the name of the operation at a position, which is a client's.
-    pub(crate) fn f(&self, at: usize) -> u32 {
-        self.rows[at].what >> 2
+    pub(crate) fn f(&self, position: usize) -> u32 {
+        self.rows[position].f_and_kind >> 2
     }
 
-    pub(crate) fn key(&self, at: usize) -> Cell {
-        self.keys.get(at)
+    pub(crate) fn key(&self, position: usize) -> Cell {
+        self.keys.get(position)
     }
 
-    pub(crate) fn value(&self, at: usize) -> Cell {
-        self.values.get(at)
+    pub(crate) fn value(&self, position: usize) -> Cell {
+        self.values.get(position)
     }
 }
 
-impl FromIterator<Event> for Compact {
-    fn from_iter<I: IntoIterator<Item = Event>>(events: I) -> Compact {
-        let mut compact = Compact::default();
+impl FromIterator<Event> for CompactHistory {
+    fn from_iter<I: IntoIterator<Item = Event>>(events: I) -> CompactHistory {
+        let mut compact = CompactHistory::default();
         events.into_iter().for_each(|event| compact.push(event));
         compact
     }
 }
 
-impl Events for Compact {
+impl Events for CompactHistory {
     fn count(&self) -> usize {
         self.len()
     }
 
-    fn see<'e>(&'e self, at: usize, place: &'e mut Event) -> &'e Event {
-        self.write(at, place);
-        place
+    fn see<'e>(&'e self, position: usize, scratch: &'e mut Event) -> &'e Event {
+        self.decode_into(position, scratch);
+        scratch
     }
 
-    fn index(&self, at: usize) -> u64 {
-        if self.rows[at].process == OTHER {
-            self.other(at).index
+    fn index(&self, position: usize) -> u64 {
+        if self.rows[position].process == OVERFLOW_PROCESS {
+            self.overflow_event(position).index
         } else {
-            (at as u64).wrapping_add(self.shifts.get(at))
+            (position as u64).wrapping_add(self.index_offsets.get(position))
         }
     }
 
-    fn step(&self, at: usize) -> Option<(u64, Kind)> {
-        let row = self.rows[at];
-        if row.process == OTHER {
-            let event = self.other(at);
+    fn step(&self, position: usize) -> Option<(u64, Kind)> {
+        let row = self.rows[position];
+        if row.process == OVERFLOW_PROCESS {
+            let event = self.overflow_event(position);
             return event.client().map(|process| (process, event.kind));
         }
-        Some((row.process.into(), self.kind(at)?))
+        Some((row.process.into(), self.kind(position)?))
     }
 }
 
@@ -223,29 +231,29 @@ struct Column<T>(Vec<T>);
 
 impl<T: Copy + Default + PartialEq> Column<T> {
     #[inline]
-    fn set(&mut self, at: usize, cell: T) {
+    fn set(&mut self, position: usize, cell: T) {
         if cell != T::default() {
-            self.0.resize(at, T::default());
+            self.0.resize(position, T::default());
             self.0.push(cell);
         }
     }
 
-    fn bytes(&self) -> usize {
+    fn memory_bytes(&self) -> usize {
         size_of_val(&*self.0)
     }
 
     #[inline]
-    fn get(&self, at: usize) -> T {
-        self.0.get(at).copied().unwrap_or_default()
+    fn get(&self, position: usize) -> T {
+        self.0.get(position).copied().unwrap_or_default()
     }
 }
 
-fn by_position<T>(rare: &[(u32, T)], at: usize) -> Option<&T> {
-    let found = rare.binary_search_by_key(&small(at), |(position, _)| *position);
-    found.ok().map(|found| &rare[found].1)
+fn find_by_position<T>(entries: &[(u32, T)], position: usize) -> Option<&T> {
+    let search_result = entries.binary_search_by_key(&to_u32(position), |(entry_position, _)| *entry_position);
+    search_result.ok().map(|search_result| &entries[search_result].1)
 }
 
-fn small(n: usize) -> u32 {
+fn to_u32(n: usize) -> u32 {
     u32::try_from(n).expect("a history in memory has fewer than 2^32 events")
 }
 

@@ -6,7 +6,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use crate::excerpt::shortened;
+#[doc(hidden)]
+pub use crate::compat::in_history_lint::*;
+use crate::excerpt::truncate_for_display;
 use crate::{Actor, Event, History, Kind, Value};
 
 /// One thing that is wrong, and where.
@@ -34,40 +36,40 @@ pub struct Report {
 }
 
 /// Lints a history of our own: every finding is an error.
-pub fn own(history: &History) -> Report {
-    let (mut errors, more) = findings(history);
-    errors.extend(more);
+pub fn lint_native(history: &History) -> Report {
+    let (mut errors, irregularities) = collect_findings(history);
+    errors.extend(irregularities);
     crate::sort::by_key(&mut errors, |(position, _)| *position);
-    Report { errors: bare(errors), warnings: Vec::new() }
+    Report { errors: strip_positions(errors), warnings: Vec::new() }
 }
 
 /// Lints an imported history: only what can't be paired is an error.
-pub fn imported(history: &History) -> Report {
-    let (errors, warnings) = findings(history);
-    Report { errors: bare(errors), warnings: bare(warnings) }
+pub fn lint_imported(history: &History) -> Report {
+    let (errors, warnings) = collect_findings(history);
+    Report { errors: strip_positions(errors), warnings: strip_positions(warnings) }
 }
 
 /// A finding with its position in the history.
-type Placed = (usize, Finding);
+type PositionedFinding = (usize, Finding);
 
-fn bare(findings: Vec<Placed>) -> Vec<Finding> {
+fn strip_positions(findings: Vec<PositionedFinding>) -> Vec<Finding> {
     findings.into_iter().map(|(_, finding)| finding).collect()
 }
 
 /// What can't be paired; and what is wrong besides.
-fn findings(history: &History) -> (Vec<Placed>, Vec<Placed>) {
+fn collect_findings(history: &History) -> (Vec<PositionedFinding>, Vec<PositionedFinding>) {
     let mut unpairable = Vec::new();
-    let mut unclean = Vec::new();
+    let mut irregularities = Vec::new();
     let mut open: BTreeMap<u64, &Event> = BTreeMap::new();
-    let mut ended: BTreeSet<u64> = BTreeSet::new();
-    let mut last = None;
+    let mut retired_processes: BTreeSet<u64> = BTreeSet::new();
+    let mut previous_index = None;
     for (position, event) in history.events.iter().enumerate() {
         let index = event.index;
         let finding = |message| (position, Finding { index, message });
-        if let Some(last) = last.replace(index)
-            && index <= last
+        if let Some(previous_index) = previous_index.replace(index)
+            && index <= previous_index
         {
-            unclean.push(finding(format!("its index is not greater than the previous index, {last}")));
+            irregularities.push(finding(format!("its index is not greater than the previous index, {previous_index}")));
         }
         let Actor::Process(process) = event.process else { continue };
         if event.kind == Kind::Invoke {
@@ -77,8 +79,8 @@ fn findings(history: &History) -> (Vec<Placed>, Vec<Placed>) {
                 );
                 unpairable.push(finding(message));
             }
-            if ended.remove(&process) {
-                unclean.push(finding(format!(
+            if retired_processes.remove(&process) {
+                irregularities.push(finding(format!(
                     "process {process} invokes an operation after its previous one ended in `info`; use a new \
                      process number"
                 )));
@@ -87,86 +89,94 @@ fn findings(history: &History) -> (Vec<Placed>, Vec<Placed>) {
         }
         match open.remove(&process) {
             None => unpairable.push(finding(format!("process {process} completes an operation that it never invoked"))),
-            Some(invoked) => unpairable.extend(other_operation(invoked, event).map(finding)),
+            Some(invocation) => unpairable.extend(describe_mismatch(invocation, event).map(finding)),
         }
         if event.kind == Kind::Info {
-            ended.insert(process);
+            retired_processes.insert(process);
         }
     }
-    (unpairable, unclean)
+    (unpairable, irregularities)
 }
 
 /// What is wrong with a completion that is not of the operation that was invoked. A completion may leave out the key.
-fn other_operation(invoked: &Event, completed: &Event) -> Option<String> {
-    let (index, key) = (invoked.index, &completed.key);
-    if completed.f != invoked.f {
-        return Some(format!("completes the `{}` from event {index}, but is a `{}`", invoked.f, completed.f));
+fn describe_mismatch(invocation: &Event, completion: &Event) -> Option<String> {
+    let (index, key) = (invocation.index, &completion.key);
+    if completion.f != invocation.f {
+        return Some(format!("completes the `{}` from event {index}, but is a `{}`", invocation.f, completion.f));
     }
-    if !key.is_nil() && *key != invoked.key {
-        return Some(format!("completes the operation from event {index} on {}, but has the key {key}", invoked.key));
+    if !key.is_nil() && *key != invocation.key {
+        return Some(format!(
+            "completes the operation from event {index} on {}, but has the key {key}",
+            invocation.key
+        ));
     }
-    let is_other = completed.kind == Kind::Ok && !answers(&invoked.f, &invoked.value, &completed.value);
-    is_other.then(|| {
-        let [asked, answer] = [&invoked.value, &completed.value].map(|value| shortened(&value.to_string()));
+    let is_mismatch =
+        completion.kind == Kind::Ok && !response_matches_request(&invocation.f, &invocation.value, &completion.value);
+    is_mismatch.then(|| {
+        let [request, response] =
+            [&invocation.value, &completion.value].map(|value| truncate_for_display(&value.to_string()));
         format!(
-            "the result {answer} does not match the request in event {index}, {asked}; both must have the \
+            "the result {response} does not match the request in event {index}, {request}; both must have the \
              same steps and keys"
         )
     })
 }
 
 /// The first answer that is none to what was asked, in a history whose events may else be fragments.
-pub fn first_other_answer(history: &History) -> Option<Finding> {
+pub fn first_mismatched_completion(history: &History) -> Option<Finding> {
     let operations = history.operations().ok()?;
     operations.iter().find_map(|operation| {
         let completion = operation.completion?;
-        let message = other_operation(operation.invocation, completion)?;
+        let message = describe_mismatch(operation.invocation, completion)?;
         Some(Finding { index: completion.index, message })
     })
 }
 
 /// The names of the steps of transactions.
-const STEPS: [&str; 7] = ["r", "w", "append", "read", "write", "send", "poll"];
+const MICRO_OP_NAMES: [&str; 7] = ["r", "w", "append", "read", "write", "send", "poll"];
 
-/// Whether `answer` has the steps and keys of what was asked, where these are a transaction's or a tuple `[key value]`'s.
-/// An answer that is left out would hide what the transaction wrote.
-fn answers(f: &str, asked: &Value, answer: &Value) -> bool {
-    let Some(asked) = asked.as_list() else { return true };
+/// Whether `response` has the steps and keys of what was asked, where these are a transaction's or a tuple
+/// `[key value]`'s. An answer that is left out would hide what the transaction wrote.
+fn response_matches_request(f: &str, request: &Value, response: &Value) -> bool {
+    let Some(request) = request.as_list() else { return true };
     let name = |step: &Value| {
-        step.as_list().and_then(|step| step.first()?.as_text()).is_some_and(|name| STEPS.contains(&name))
+        step.as_list().and_then(|step| step.first()?.as_text()).is_some_and(|name| MICRO_OP_NAMES.contains(&name))
     };
-    if asked.first().is_some_and(name) {
-        let Some(answer) = answer.as_list() else { return !answer.is_nil() };
+    if request.first().is_some_and(name) {
+        let Some(response) = response.as_list() else { return !response.is_nil() };
         // reading adds the keys that changed hands meanwhile
         let name = |step: &Value| step.as_list().and_then(|step| step.first()).cloned();
-        let is_its_own = |step: &&Value| name(step).is_none_or(|name| name.as_text() != Some("rebalance"));
-        let mut answer = answer.iter().filter(is_its_own);
+        let is_not_rebalance = |step: &&Value| name(step).is_none_or(|name| name.as_text() != Some("rebalance"));
+        let mut response = response.iter().filter(is_not_rebalance);
         // a consumer of logs may poll more often than it was asked to
         let is_poll = |step: &Value| name(step).is_some_and(|name| name.as_text() == Some("poll"));
-        let is_of_logs = |step: &Value| name(step).is_some_and(|name| matches!(name.as_text(), Some("send" | "poll")));
-        let polls_more = asked.iter().all(is_of_logs);
-        let is_answered = |step| {
-            let shown = answer.by_ref().find(|shown| is_same_step(step, shown) || !polls_more || !is_poll(shown));
-            shown.is_some_and(|shown| is_same_step(step, shown))
+        let is_log_step = |step: &Value| name(step).is_some_and(|name| matches!(name.as_text(), Some("send" | "poll")));
+        let allows_extra_polls = request.iter().all(is_log_step);
+        let has_matching_step = |step| {
+            let returned = response
+                .by_ref()
+                .find(|returned| is_same_step(step, returned) || !allows_extra_polls || !is_poll(returned));
+            returned.is_some_and(|returned| is_same_step(step, returned))
         };
-        return asked.iter().all(is_answered) && answer.all(|shown| polls_more && is_poll(shown));
+        return request.iter().all(has_matching_step)
+            && response.all(|returned| allows_extra_polls && is_poll(returned));
     }
-    match (asked, answer.as_list()) {
-        ([key, value], Some([shown, _])) if value.is_nil() || matches!(f, "write" | "cas" | "add") => {
-            key.is_nil() || key == shown
+    match (request, response.as_list()) {
+        ([key, value], Some([returned, _])) if value.is_nil() || matches!(f, "write" | "cas" | "add") => {
+            key.is_nil() || key == returned
         }
         _ => true,
     }
 }
 
-fn is_same_step(asked: &Value, shown: &Value) -> bool {
-    match (asked.as_list(), shown.as_list()) {
+fn is_same_step(request: &Value, returned: &Value) -> bool {
+    match (request.as_list(), returned.as_list()) {
         // a poll is answered with what it found
-        (Some([name]), Some([same, ..])) => name == same,
-        (Some([name, key, given @ ..]), Some([same, same_key, shown @ ..])) => {
-            let writes = matches!(name.as_text(), Some("w" | "append" | "write"));
-            let is_learnt = given.first().is_none_or(Value::is_nil);
-            name == same && key == same_key && (!writes || is_learnt || given == shown)
+        (Some([name]), Some([returned_name, ..])) => name == returned_name,
+        (Some([name, key, argument @ ..]), Some([returned_name, returned_key, returned @ ..])) => {
+            let is_write = matches!(name.as_text(), Some("w" | "append" | "write"));
+            let has_no_argument = argument.first().is_none_or(Value::is_nil);
+            name == returned_name && key == returned_key && (!is_write || has_no_argument || argument == returned)
         }
         _ => false,
     }
@@ -178,38 +188,38 @@ mod tests {
     use crate::formats::{Format, read};
 
     /// The findings of the strict lint, of events written `index process type`.
-    fn check(events: &str, expected: &[&str]) -> History {
+    fn assert_findings(events: &str, expected: &[&str]) -> History {
         let line = |event: &str| {
-            let words: Vec<_> = event.split(' ').collect();
-            format!("{{\"index\":{},\"process\":{},\"type\":\"{}\",\"f\":\"x\"}}\n", words[0], words[1], words[2])
+            let tokens: Vec<_> = event.split(' ').collect();
+            format!("{{\"index\":{},\"process\":{},\"type\":\"{}\",\"f\":\"x\"}}\n", tokens[0], tokens[1], tokens[2])
         };
         let text: String = events.split(", ").map(line).collect();
         let history = read(text.as_bytes(), Some(Format::Jsonl)).unwrap().history;
-        let found: Vec<_> = own(&history).errors.iter().map(ToString::to_string).collect();
-        assert_eq!(found, expected);
+        let actual: Vec<_> = lint_native(&history).errors.iter().map(ToString::to_string).collect();
+        assert_eq!(actual, expected);
         history
     }
 
     #[test]
     fn accepts_a_clean_history() {
-        check("0 0 invoke, 1 1 invoke, 3 0 ok, 4 1 info, 5 0 invoke, 6 2 invoke", &[]);
+        assert_findings("0 0 invoke, 1 1 invoke, 3 0 ok, 4 1 info, 5 0 invoke, 6 2 invoke", &[]);
     }
 
     #[test]
     fn rejects_a_completion_without_an_invocation() {
-        let history = check("0 0 ok", &["event 0: process 0 completes an operation that it never invoked"]);
-        assert_eq!(imported(&history).errors.len(), 1);
+        let history = assert_findings("0 0 ok", &["event 0: process 0 completes an operation that it never invoked"]);
+        assert_eq!(lint_imported(&history).errors.len(), 1);
     }
 
     #[test]
     fn rejects_two_operations_of_one_process_at_once() {
         let expected = ["event 1: process 0 invokes an operation while its operation from event 0 is still open"];
-        let history = check("0 0 invoke, 1 0 invoke", &expected);
-        assert_eq!(imported(&history).errors.len(), 1);
+        let history = assert_findings("0 0 invoke, 1 0 invoke", &expected);
+        assert_eq!(lint_imported(&history).errors.len(), 1);
     }
 
     #[test]
-    fn rejects_a_completion_of_another_operation_than_was_invoked() {
+    fn rejects_a_completion_that_does_not_match_its_invocation() {
         let lines = |f: &str, key: &str| {
             let invoke = r#"{"index":0,"process":0,"type":"invoke","f":"read","key":"x"}"#;
             format!("{invoke}\n{{\"index\":1,\"process\":0,\"type\":\"ok\",\"f\":\"{f}\",\"key\":{key}}}\n")
@@ -221,7 +231,7 @@ mod tests {
             ("read", "\"y\"", Some("event 1: completes the operation from event 0 on \"x\", but has the key \"y\"")),
         ] {
             let history = read(lines(f, key).as_bytes(), Some(Format::Jsonl)).unwrap().history;
-            let errors = imported(&history).errors;
+            let errors = lint_imported(&history).errors;
             assert_eq!(errors.first().map(ToString::to_string).as_deref(), expected);
         }
     }
@@ -231,13 +241,13 @@ mod tests {
         let expected = [
             "event 2: process 0 invokes an operation after its previous one ended in `info`; use a new process number",
         ];
-        let history = check("0 0 invoke, 1 0 info, 2 0 invoke", &expected);
-        let report = imported(&history);
+        let history = assert_findings("0 0 invoke, 1 0 info, 2 0 invoke", &expected);
+        let report = lint_imported(&history);
         assert_eq!((report.errors.len(), report.warnings.len()), (0, 1));
     }
 
     #[test]
     fn rejects_an_index_out_of_order() {
-        check("1 0 invoke, 1 0 ok", &["event 1: its index is not greater than the previous index, 1"]);
+        assert_findings("1 0 invoke, 1 0 ok", &["event 1: its index is not greater than the previous index, 1"]);
     }
 }

@@ -13,10 +13,10 @@
 
 #[doc(hidden)]
 pub mod compact;
-#[cfg(test)]
-pub(crate) mod drawing;
 #[doc(hidden)]
 pub mod lint;
+#[cfg(test)]
+pub(crate) mod notation;
 mod pairing;
 #[cfg(test)]
 pub(crate) mod random;
@@ -27,10 +27,12 @@ pub mod value;
 use std::sync::Arc;
 use std::time::Duration;
 
+#[doc(hidden)]
+pub use crate::compat::in_history::*;
 #[doc(inline)]
-pub use compact::Compact;
-pub use pairing::Unpaired;
-pub(crate) use pairing::{Events, NEVER, Open, Places, Span, spans};
+pub use compact::CompactHistory;
+pub use pairing::PairingError;
+pub(crate) use pairing::{Events, NO_POSITION, OpenOperations, OperationScratch, Span, operation_spans};
 pub use value::Value;
 
 /// Who did something.
@@ -80,7 +82,7 @@ pub struct Event {
 
 impl Event {
     /// Room for any.
-    pub(crate) fn nothing() -> Event {
+    pub(crate) fn placeholder() -> Event {
         Event {
             index: 0,
             time: Duration::ZERO,

@@ -9,14 +9,14 @@ pub(crate) trait Events: Sync {
     /// How many there are.
     fn count(&self) -> usize;
 
-    /// The event at a position, which there has to be. It may be written to `place`: to make a million is slower.
-    fn see<'e>(&'e self, at: usize, place: &'e mut Event) -> &'e Event;
+    /// The event at a position, which there has to be. It may be written to `scratch`: to make a million is slower.
+    fn see<'e>(&'e self, position: usize, scratch: &'e mut Event) -> &'e Event;
 
     /// The index of the event at a position.
-    fn index(&self, at: usize) -> u64;
+    fn index(&self, position: usize) -> u64;
 
     /// Of a client's event the process and the kind, without the rest.
-    fn step(&self, at: usize) -> Option<(u64, Kind)>;
+    fn step(&self, position: usize) -> Option<(u64, Kind)>;
 }
 
 impl Events for History {
@@ -24,16 +24,16 @@ impl Events for History {
         self.events.len()
     }
 
-    fn see<'e>(&'e self, at: usize, _: &'e mut Event) -> &'e Event {
-        &self.events[at]
+    fn see<'e>(&'e self, position: usize, _: &'e mut Event) -> &'e Event {
+        &self.events[position]
     }
 
-    fn index(&self, at: usize) -> u64 {
-        self.events[at].index
+    fn index(&self, position: usize) -> u64 {
+        self.events[position].index
     }
 
-    fn step(&self, at: usize) -> Option<(u64, Kind)> {
-        let event = &self.events[at];
+    fn step(&self, position: usize) -> Option<(u64, Kind)> {
+        let event = &self.events[position];
         Some((event.client()?, event.kind))
     }
 }
@@ -42,89 +42,89 @@ impl Events for History {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Span {
     pub(crate) invoked_at: u32,
-    /// [`NEVER`] if it never completed.
+    /// [`NO_POSITION`] if it never completed.
     pub(crate) completed_at: u32,
 }
 
 /// The position of an event that there is not.
-pub(crate) const NEVER: u32 = u32::MAX;
+pub(crate) const NO_POSITION: u32 = u32::MAX;
 
 /// Room for both events of an operation, while it is looked at.
-pub(crate) struct Places {
+pub(crate) struct OperationScratch {
     invocation: Event,
     completion: Event,
 }
 
-impl Default for Places {
-    fn default() -> Places {
-        Places { invocation: Event::nothing(), completion: Event::nothing() }
+impl Default for OperationScratch {
+    fn default() -> OperationScratch {
+        OperationScratch { invocation: Event::placeholder(), completion: Event::placeholder() }
     }
 }
 
 impl Span {
     /// The operation.
-    pub(crate) fn see<'e>(self, events: &'e impl Events, places: &'e mut Places) -> Operation<'e> {
+    pub(crate) fn operation<'e>(self, events: &'e impl Events, scratch: &'e mut OperationScratch) -> Operation<'e> {
         let (invoked_at, completed_at) = (self.invoked_at as usize, self.completed_at as usize);
-        let is_over = self.completed_at != NEVER;
+        let is_completed = self.completed_at != NO_POSITION;
         Operation {
-            invocation: events.see(invoked_at, &mut places.invocation),
-            completion: is_over.then(|| events.see(completed_at, &mut places.completion)),
+            invocation: events.see(invoked_at, &mut scratch.invocation),
+            completion: is_completed.then(|| events.see(completed_at, &mut scratch.completion)),
             invoked_at,
-            completed_at: is_over.then_some(completed_at),
+            completed_at: is_completed.then_some(completed_at),
         }
     }
 }
 
 /// The clients' operations in the order of their invocations; an `Err` names the first event that can't be paired.
-pub(crate) fn spans(events: &impl Events) -> Result<Vec<Span>, Unpaired> {
-    let small = |at: usize| u32::try_from(at).expect("a history in memory has fewer than 2^32 events");
+pub(crate) fn operation_spans(events: &impl Events) -> Result<Vec<Span>, PairingError> {
+    let to_u32 = |position: usize| u32::try_from(position).expect("a history in memory has fewer than 2^32 events");
     let mut spans: Vec<Span> = Vec::with_capacity(events.count() / 2);
-    let mut open = Open::default();
-    for at in 0..events.count() {
-        let Some((process, kind)) = events.step(at) else { continue };
-        let index = || events.index(at);
+    let mut open = OpenOperations::default();
+    for position in 0..events.count() {
+        let Some((process, kind)) = events.step(position) else { continue };
+        let index = || events.index(position);
         let slot = open.slot(process);
         if kind == Kind::Invoke {
-            if *slot != NEVER {
+            if *slot != NO_POSITION {
                 let open = events.index(spans[*slot as usize].invoked_at as usize);
-                return Err(Unpaired::TwoAtOnce { index: index(), process, open });
+                return Err(PairingError::TwoAtOnce { index: index(), process, open });
             }
-            *slot = small(spans.len());
-            spans.push(Span { invoked_at: small(at), completed_at: NEVER });
-        } else if *slot == NEVER {
-            return Err(Unpaired::NotInvoked { index: index(), process });
+            *slot = to_u32(spans.len());
+            spans.push(Span { invoked_at: to_u32(position), completed_at: NO_POSITION });
+        } else if *slot == NO_POSITION {
+            return Err(PairingError::NotInvoked { index: index(), process });
         } else {
-            spans[std::mem::replace(slot, NEVER) as usize].completed_at = small(at);
+            spans[std::mem::replace(slot, NO_POSITION) as usize].completed_at = to_u32(position);
         }
     }
     Ok(spans)
 }
 
-/// Each process's open operation, or [`NEVER`]. Nearly all processes have small numbers.
+/// Each process's open operation, or [`NO_POSITION`]. Nearly all processes have small numbers.
 #[derive(Default)]
-pub(crate) struct Open {
-    small: Vec<u32>,
-    large: BTreeMap<u64, u32>,
+pub(crate) struct OpenOperations {
+    dense: Vec<u32>,
+    sparse: BTreeMap<u64, u32>,
 }
 
-impl Open {
+impl OpenOperations {
     /// Where the process's open operation is noted.
     pub(crate) fn slot(&mut self, process: u64) -> &mut u32 {
-        const SMALL: u64 = 1 << 20;
-        if process >= SMALL {
-            return self.large.entry(process).or_insert(NEVER);
+        const DENSE_LIMIT: u64 = 1 << 20;
+        if process >= DENSE_LIMIT {
+            return self.sparse.entry(process).or_insert(NO_POSITION);
         }
         let process = usize::try_from(process).expect("the value is less than 2^20");
-        if process >= self.small.len() {
-            self.small.resize(process + 1, NEVER);
+        if process >= self.dense.len() {
+            self.dense.resize(process + 1, NO_POSITION);
         }
-        &mut self.small[process]
+        &mut self.dense[process]
     }
 }
 
 /// Why the events of a history can't be paired into operations.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Unpaired {
+pub enum PairingError {
     /// A completion whose process has no open invocation.
     #[error("event {index}: process {process} completes an operation that it never invoked")]
     NotInvoked {
@@ -150,23 +150,28 @@ pub enum Unpaired {
 impl History {
     /// The operations of the clients in the order of their invocations; an `Err` names the first event that can't be
     /// paired.
-    pub fn operations(&self) -> Result<Vec<Operation<'_>>, Unpaired> {
+    pub fn operations(&self) -> Result<Vec<Operation<'_>>, PairingError> {
         let mut operations: Vec<Operation<'_>> = Vec::with_capacity(self.events.len() / 2);
         let mut open = BTreeMap::new();
-        for (at, event) in self.events.iter().enumerate() {
+        for (position, event) in self.events.iter().enumerate() {
             let Actor::Process(process) = event.process else { continue };
             if event.kind == Kind::Invoke {
                 if let Some(previous) = open.insert(process, operations.len()) {
                     let open = operations[previous].index();
-                    return Err(Unpaired::TwoAtOnce { index: event.index, process, open });
+                    return Err(PairingError::TwoAtOnce { index: event.index, process, open });
                 }
-                operations.push(Operation { invocation: event, completion: None, invoked_at: at, completed_at: None });
+                operations.push(Operation {
+                    invocation: event,
+                    completion: None,
+                    invoked_at: position,
+                    completed_at: None,
+                });
             } else {
-                let Some(invoked) = open.remove(&process) else {
-                    return Err(Unpaired::NotInvoked { index: event.index, process });
+                let Some(op_index) = open.remove(&process) else {
+                    return Err(PairingError::NotInvoked { index: event.index, process });
                 };
-                operations[invoked].completion = Some(event);
-                operations[invoked].completed_at = Some(at);
+                operations[op_index].completion = Some(event);
+                operations[op_index].completed_at = Some(position);
             }
         }
         Ok(operations)

@@ -4,10 +4,10 @@
 use std::fmt::Write;
 
 use crate::History;
-use crate::history::drawing::draw;
+use crate::history::notation::parse_history;
 
 /// As many histories a test compares.
-pub(crate) fn histories() -> u64 {
+pub(crate) fn history_count() -> u64 {
     let default = if cfg!(debug_assertions) { 2_000 } else { 20_000 };
     std::env::var("NETSPLIT_RANDOM_HISTORIES").ok().and_then(|n| n.parse().ok()).unwrap_or(default)
 }
@@ -31,38 +31,39 @@ pub(crate) const UNWRITTEN_ONE_IN: u64 = 40;
 
 /// Up to seven operations of up to three processes on up to two keys, every value written once, some by creations. Reads,
 /// compare-and-sets and refusals show something written or nil, so that both verdicts are common. A few show an unwritten value.
-pub(crate) fn registers(seed: u64) -> History {
-    let mut random = SplitMix(seed);
-    let mut corruption = SplitMix(!seed);
-    let (processes, keys, count) = (1 + random.below(3), 1 + random.below(2), 1 + random.below(7));
-    let with_cas = random.below(2) == 0;
+pub(crate) fn register_history(seed: u64) -> History {
+    let mut rng = SplitMix(seed);
+    let mut corruption_rng = SplitMix(!seed);
+    let (processes, keys, count) = (1 + rng.below(3), 1 + rng.below(2), 1 + rng.below(7));
+    let with_cas = rng.below(2) == 0;
     // whether each operation writes, and on which key, is drawn first: reads may show what is written only later
     let plan: Vec<(u64, u64)> =
-        (0..count).map(|_| (random.below(if with_cas { 9 } else { 5 }), random.below(keys))).collect();
+        (0..count).map(|_| (rng.below(if with_cas { 9 } else { 5 }), rng.below(keys))).collect();
     let mut lines = String::new();
     // a process mostly ends with an operation that was not answered, and goes on after it as imported ones may
     let mut clients: Vec<u64> = (0..processes).collect();
-    for (at, (kind, key)) in plan.iter().enumerate() {
-        let written: Vec<usize> =
+    for (op_index, (kind, key)) in plan.iter().enumerate() {
+        let writes_to_key: Vec<usize> =
             (0..plan.len()).filter(|&other| plan[other].0 >= 2 && plan[other].1 == *key).collect();
-        let shown = match random.below(written.len() as u64 + 1) {
+        let observed = match rng.below(writes_to_key.len() as u64 + 1) {
             0 => "nil".to_owned(),
-            nth => format!("{}", written[usize::try_from(nth - 1).unwrap()]),
+            nth => format!("{}", writes_to_key[usize::try_from(nth - 1).unwrap()]),
         };
-        let shown = if corruption.below(UNWRITTEN_ONE_IN) == 0 { "99".to_owned() } else { shown };
-        let life = usize::try_from(random.below(processes)).unwrap();
-        let process = clients[life];
-        let (f, given, answer) = match kind {
-            0..2 => ("read", "nil".to_owned(), shown),
-            2..5 => ("write", at.to_string(), at.to_string()),
-            5 | 6 => ("cas", format!("[{shown} {at}]"), format!("[{shown} {at}]")),
-            7 => ("cas", format!("[{} {at}]", random.below(7)), format!("{{refused {shown}}}")),
-            _ => ("create", at.to_string(), at.to_string()),
+        let observed = if corruption_rng.below(UNWRITTEN_ONE_IN) == 0 { "99".to_owned() } else { observed };
+        let client = usize::try_from(rng.below(processes)).unwrap();
+        let process = clients[client];
+        let (f, argument, response) = match kind {
+            0..2 => ("read", "nil".to_owned(), observed),
+            2..5 => ("write", op_index.to_string(), op_index.to_string()),
+            5 | 6 => ("cas", format!("[{observed} {op_index}]"), format!("[{observed} {op_index}]")),
+            7 => ("cas", format!("[{} {op_index}]", rng.below(7)), format!("{{refused {observed}}}")),
+            _ => ("create", op_index.to_string(), op_index.to_string()),
         };
-        let info = random.below(8) == 0;
-        clients[life] += if info && random.below(4) > 0 { processes } else { 0 };
-        let ends = if info { "info" } else { "ok" };
-        writeln!(lines, "{process} invoke {f} k{key}={given}\n{process} {ends} {f} k{key}={answer}").unwrap();
+        let is_info = rng.below(8) == 0;
+        clients[client] += if is_info && rng.below(4) > 0 { processes } else { 0 };
+        let completion_type = if is_info { "info" } else { "ok" };
+        writeln!(lines, "{process} invoke {f} k{key}={argument}\n{process} {completion_type} {f} k{key}={response}")
+            .unwrap();
     }
-    draw(&lines)
+    parse_history(&lines)
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use crate::history::{Operation, Unpaired};
+use crate::history::{Operation, PairingError};
 use crate::{Checker, Evidence, History, Outcome, Verdict};
 
 /// Latencies of the operations that ended `ok`, exact (nearest rank).
@@ -68,7 +68,7 @@ pub struct Stats {
 /// A group while it is being counted.
 #[derive(Default)]
 struct Tally {
-    ok: Vec<Duration>,
+    ok_latencies: Vec<Duration>,
     fail: u64,
     info: u64,
 }
@@ -77,7 +77,8 @@ impl Tally {
     fn add(&mut self, operation: &Operation<'_>) {
         match operation.outcome() {
             Outcome::Ok(_) => {
-                self.ok.push(end(operation).unwrap_or_default().saturating_sub(operation.invocation.time));
+                self.ok_latencies
+                    .push(completion_time(operation).unwrap_or_default().saturating_sub(operation.invocation.time));
             }
             Outcome::Fail => self.fail += 1,
             Outcome::Info => self.info += 1,
@@ -85,27 +86,33 @@ impl Tally {
     }
 
     fn summary(mut self) -> Summary {
-        self.ok.sort_unstable();
-        let ok = self.ok.len() as u64;
-        let total = ok + self.fail + self.info;
-        let share = (ok * 1000).checked_div(total).map(|share| u32::try_from(share).expect("a share is at most 1000"));
-        let rank = |percent: usize| self.ok.get((self.ok.len() * percent).div_ceil(100).saturating_sub(1)).copied();
-        let latency = || Some(Latency { p50: rank(50)?, p95: rank(95)?, p99: rank(99)?, max: rank(100)? });
-        Summary { ok, fail: self.fail, info: self.info, availability_permille: share, latency: latency() }
+        self.ok_latencies.sort_unstable();
+        let ok_count = self.ok_latencies.len() as u64;
+        let total = ok_count + self.fail + self.info;
+        let permille = (ok_count * 1000)
+            .checked_div(total)
+            .map(|permille| u32::try_from(permille).expect("a share is at most 1000"));
+        let percentile = |percent: usize| {
+            self.ok_latencies.get((self.ok_latencies.len() * percent).div_ceil(100).saturating_sub(1)).copied()
+        };
+        let latency = || {
+            Some(Latency { p50: percentile(50)?, p95: percentile(95)?, p99: percentile(99)?, max: percentile(100)? })
+        };
+        Summary { ok: ok_count, fail: self.fail, info: self.info, availability_permille: permille, latency: latency() }
     }
 }
 
 /// When it completed, if it ever did.
-fn end(operation: &Operation<'_>) -> Option<Duration> {
+fn completion_time(operation: &Operation<'_>) -> Option<Duration> {
     operation.completion.map(|event| event.time)
 }
 
 /// An operation that never completed overlaps all that comes after its invocation.
 fn overlaps(operation: &Operation<'_>, (from, to): (Duration, Duration)) -> bool {
-    operation.invocation.time <= to && end(operation).is_none_or(|end| end >= from)
+    operation.invocation.time <= to && completion_time(operation).is_none_or(|end| end >= from)
 }
 
-fn grouped<'a, 'h: 'a>(
+fn summarize_by<'a, 'h: 'a>(
     operations: impl Iterator<Item = &'a Operation<'h>>,
     name: impl Fn(&Operation<'h>) -> Option<&'h str>,
 ) -> BTreeMap<String, Summary> {
@@ -118,11 +125,11 @@ fn grouped<'a, 'h: 'a>(
     tallies.into_iter().map(|(name, tally)| (name.to_owned(), tally.summary())).collect()
 }
 
-fn node<'h>(operation: &Operation<'h>) -> Option<&'h str> {
+fn node_name<'h>(operation: &Operation<'h>) -> Option<&'h str> {
     operation.invocation.node.as_deref()
 }
 
-fn summary<'a, 'h: 'a>(operations: impl Iterator<Item = &'a Operation<'h>>) -> Summary {
+fn summarize<'a, 'h: 'a>(operations: impl Iterator<Item = &'a Operation<'h>>) -> Summary {
     let mut tally = Tally::default();
     operations.for_each(|operation| tally.add(operation));
     tally.summary()
@@ -130,19 +137,26 @@ fn summary<'a, 'h: 'a>(operations: impl Iterator<Item = &'a Operation<'h>>) -> S
 
 impl Stats {
     /// Counts `history`; each of `windows` is a fault's first event and its heal. An `Err` if it can't be paired.
-    pub fn of(history: &History, windows: &[(Duration, Duration)]) -> Result<Stats, Unpaired> {
+    pub fn from_history(history: &History, windows: &[(Duration, Duration)]) -> Result<Stats, PairingError> {
         let operations = history.operations()?;
-        let all = || operations.iter();
+        let all_ops = || operations.iter();
         let window = |&(from, to): &(Duration, Duration)| {
-            let within = || all().filter(|operation| overlaps(operation, (from, to)));
-            Window { from, to, overall: summary(within()), per_node: grouped(within(), node) }
+            let overlapping_ops = || all_ops().filter(|operation| overlaps(operation, (from, to)));
+            Window {
+                from,
+                to,
+                overall: summarize(overlapping_ops()),
+                per_node: summarize_by(overlapping_ops(), node_name),
+            }
         };
         Ok(Stats {
-            overall: summary(all()),
-            per_f: grouped(all(), |operation| Some(operation.f())),
-            per_node: grouped(all(), node),
+            overall: summarize(all_ops()),
+            per_f: summarize_by(all_ops(), |operation| Some(operation.f())),
+            per_node: summarize_by(all_ops(), node_name),
             windows: windows.iter().map(window).collect(),
-            outside: summary(all().filter(|operation| !windows.iter().any(|&window| overlaps(operation, window)))),
+            outside: summarize(
+                all_ops().filter(|operation| !windows.iter().any(|&window| overlaps(operation, window))),
+            ),
         })
     }
 }
@@ -160,14 +174,14 @@ impl Checker for Availability {
     }
 
     fn check(&self, history: &History) -> Verdict {
-        let overall = match Stats::of(history, &[]) {
+        let overall = match Stats::from_history(history, &[]) {
             Ok(stats) => stats.overall,
-            Err(unpaired) => return unpaired.into(),
+            Err(error) => return error.into(),
         };
         match (self.floor_permille, overall.availability_permille) {
-            (Some(floor), Some(share)) if share < floor => Verdict::Invalid(vec![Evidence {
+            (Some(floor), Some(permille)) if permille < floor => Verdict::Invalid(vec![Evidence {
                 anomaly: "unavailable".to_owned(),
-                summary: format!("{share} of 1000 operations succeeded, but the minimum is {floor} of 1000"),
+                summary: format!("{permille} of 1000 operations succeeded, but the minimum is {floor} of 1000"),
                 steps: vec![format!("{} ok, {} fail, {} info", overall.ok, overall.fail, overall.info)],
                 ..Evidence::default()
             }]),
@@ -180,9 +194,9 @@ impl Checker for Availability {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::drawing::draw;
+    use crate::history::notation::parse_history;
 
-    const RUN: &str = "
+    const SAMPLE_HISTORY: &str = "
         0@n1 invoke read
         0@n1 ok read 1
         1@n2 invoke write 1
@@ -193,13 +207,13 @@ mod tests {
         2@n1 ok read 1
         3@n1 invoke read";
 
-    fn at(millis: u64) -> Duration {
+    fn ms(millis: u64) -> Duration {
         Duration::from_millis(millis)
     }
 
     #[test]
     fn counts_by_outcome_operation_and_node() {
-        let stats = Stats::of(&draw(RUN), &[]).unwrap();
+        let stats = Stats::from_history(&parse_history(SAMPLE_HISTORY), &[]).unwrap();
         let counts = |summary: &Summary| (summary.ok, summary.fail, summary.info);
         assert_eq!(counts(&stats.overall), (2, 1, 2));
         assert_eq!(stats.overall.availability_permille, Some(400));
@@ -210,8 +224,8 @@ mod tests {
     }
 
     #[test]
-    fn a_window_holds_the_operations_that_overlap_it() {
-        let stats = Stats::of(&draw(RUN), &[(at(4), at(5))]).unwrap();
+    fn window_counts_overlapping_operations() {
+        let stats = Stats::from_history(&parse_history(SAMPLE_HISTORY), &[(ms(4), ms(5))]).unwrap();
         let window = &stats.windows[0];
         assert_eq!((window.overall.ok, window.overall.fail, window.overall.info), (0, 1, 1));
         assert_eq!(window.per_node["n1"].fail, 1);
@@ -219,18 +233,18 @@ mod tests {
     }
 
     #[test]
-    fn quantiles_are_the_nearest_rank() {
-        let tally = Tally { ok: (1..=200).rev().map(at).collect(), ..Tally::default() };
+    fn percentiles_use_the_nearest_rank() {
+        let tally = Tally { ok_latencies: (1..=200).rev().map(ms).collect(), ..Tally::default() };
         let latency = tally.summary().latency.unwrap();
-        assert_eq!(latency, Latency { p50: at(100), p95: at(190), p99: at(198), max: at(200) });
+        assert_eq!(latency, Latency { p50: ms(100), p95: ms(190), p99: ms(198), max: ms(200) });
     }
 
     #[test]
-    fn only_a_floor_makes_it_a_judge() {
-        let check = |floor_permille, lines| Availability { floor_permille }.check(&draw(lines));
-        assert_eq!(check(None, RUN), Verdict::VALID);
-        assert_eq!(check(Some(400), RUN), Verdict::VALID);
-        assert!(check(Some(401), RUN).is_invalid());
+    fn rejects_only_below_the_configured_minimum() {
+        let check = |floor_permille, lines| Availability { floor_permille }.check(&parse_history(lines));
+        assert_eq!(check(None, SAMPLE_HISTORY), Verdict::VALID);
+        assert_eq!(check(Some(400), SAMPLE_HISTORY), Verdict::VALID);
+        assert!(check(Some(401), SAMPLE_HISTORY).is_invalid());
         assert_eq!(check(None, "0 invoke read\n0 fail read"), Verdict::vacuous("no operation succeeded"));
     }
 }

@@ -4,31 +4,33 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::registry::EMPTY;
+use super::registry::EMPTY_START_MODELS;
+#[doc(hidden)]
+pub use crate::compat::in_judge_fitting::*;
 use crate::{Actor, Event, History, Kind, Value};
 
-const REGISTER: &[&str] = &["read", "write", "cas", "claim", "create", "delete"];
-const COUNTER: &[&str] = &["add", "inc", "increment", "dec", "decrement", "read"];
+const REGISTER_OPS: &[&str] = &["read", "write", "cas", "claim", "create", "delete"];
+const COUNTER_OPS: &[&str] = &["add", "inc", "increment", "dec", "decrement", "read"];
 
 /// The operations that each model has, besides those of the [`registry`](super::registry). Transactions differ by their steps.
-const OPERATIONS: &[(&str, &[&str])] = &[
-    ("register", REGISTER),
-    ("cas-register", REGISTER),
-    ("independent-register", REGISTER),
-    ("claim", REGISTER),
-    ("register/sequential", REGISTER),
-    ("sequential", REGISTER),
-    ("causal", REGISTER),
-    ("causal-memory", REGISTER),
-    ("read-your-writes", REGISTER),
-    ("monotonic-reads", REGISTER),
-    ("monotonic-writes", REGISTER),
-    ("writes-follow-reads", REGISTER),
+const MODEL_OPERATIONS: &[(&str, &[&str])] = &[
+    ("register", REGISTER_OPS),
+    ("cas-register", REGISTER_OPS),
+    ("independent-register", REGISTER_OPS),
+    ("claim", REGISTER_OPS),
+    ("register/sequential", REGISTER_OPS),
+    ("sequential", REGISTER_OPS),
+    ("causal", REGISTER_OPS),
+    ("causal-memory", REGISTER_OPS),
+    ("read-your-writes", REGISTER_OPS),
+    ("monotonic-reads", REGISTER_OPS),
+    ("monotonic-writes", REGISTER_OPS),
+    ("writes-follow-reads", REGISTER_OPS),
     ("kv", &["get", "put", "append"]),
     ("set-lin", &["add", "remove", "read"]),
-    ("counter", COUNTER),
-    ("counter-lin", COUNTER),
-    ("pn-counter(final reads)", COUNTER),
+    ("counter", COUNTER_OPS),
+    ("counter-lin", COUNTER_OPS),
+    ("pn-counter(final reads)", COUNTER_OPS),
     ("fifo-queue", &["enqueue", "dequeue"]),
     ("unordered-queue", &["enqueue", "dequeue"]),
     ("stack", &["push", "pop"]),
@@ -66,37 +68,37 @@ const ALIASES: [(&str, &str); 21] = [
 ];
 
 /// The operations of a model, if their names show them.
-pub(crate) fn operations(model: &str) -> Option<&'static [&'static str]> {
-    all().find(|(name, _)| *name == model).map(|(_, operations)| operations)
+pub(crate) fn model_operations(model: &str) -> Option<&'static [&'static str]> {
+    all_models().find(|(name, _)| *name == model).map(|(_, operations)| operations)
 }
 
 /// Every model whose operations show what it is.
-fn all() -> impl Iterator<Item = (&'static str, &'static [&'static str])> {
-    let empty = EMPTY.iter().map(|(name, operations, _)| (*name, *operations));
-    OPERATIONS.iter().copied().chain(empty).filter(|(_, operations)| !operations.is_empty())
+fn all_models() -> impl Iterator<Item = (&'static str, &'static [&'static str])> {
+    let registry_models = EMPTY_START_MODELS.iter().map(|(name, operations, _)| (*name, *operations));
+    MODEL_OPERATIONS.iter().copied().chain(registry_models).filter(|(_, operations)| !operations.is_empty())
 }
 
-/// The name that `model` has for the operation `f`, if it has it under any.
-fn named(model: &[&str], f: &str) -> Option<&'static str> {
-    ALIASES.into_iter().find(|(alias, name)| *alias == f && model.contains(name)).map(|(_, name)| name)
+/// The name that `model_ops` has for the operation `f`, if it has it under any.
+fn resolve_alias(model_ops: &[&str], f: &str) -> Option<&'static str> {
+    ALIASES.into_iter().find(|(alias, name)| *alias == f && model_ops.contains(name)).map(|(_, name)| name)
 }
 
 /// The history with the names that `model` has for operations.
-pub(crate) fn renamed<'h>(model: &str, history: &'h History) -> Cow<'h, History> {
-    let Some(operations) = operations(model) else { return Cow::Borrowed(history) };
-    let history = without_aliases(operations, history);
-    if operations == REGISTER { super::deletes::resolve(history) } else { history }
+pub(crate) fn normalize_op_names<'h>(model: &str, history: &'h History) -> Cow<'h, History> {
+    let Some(operations) = model_operations(model) else { return Cow::Borrowed(history) };
+    let history = replace_aliases(operations, history);
+    if operations == REGISTER_OPS { super::deletes::resolve(history) } else { history }
 }
 
-fn without_aliases<'h>(operations: &[&str], history: &'h History) -> Cow<'h, History> {
-    let is_other = |f: &str| !operations.contains(&f) && named(operations, f).is_some();
-    if !clients(history).any(|event| is_other(&event.f)) {
+fn replace_aliases<'h>(operations: &[&str], history: &'h History) -> Cow<'h, History> {
+    let is_alias = |f: &str| !operations.contains(&f) && resolve_alias(operations, f).is_some();
+    if !client_events(history).any(|event| is_alias(&event.f)) {
         return Cow::Borrowed(history);
     }
     let mut history = history.clone();
     for event in &mut history.events {
         if let (Actor::Process(_), Some(name)) =
-            (&event.process, named(operations, &event.f).filter(|_| is_other(&event.f)))
+            (&event.process, resolve_alias(operations, &event.f).filter(|_| is_alias(&event.f)))
         {
             event.f = Arc::from(name);
         }
@@ -104,94 +106,95 @@ fn without_aliases<'h>(operations: &[&str], history: &'h History) -> Cow<'h, His
     Cow::Owned(history)
 }
 
-fn clients(history: &History) -> impl Iterator<Item = &Event> {
+fn client_events(history: &History) -> impl Iterator<Item = &Event> {
     history.events.iter().filter(|event| matches!(event.process, Actor::Process(_)))
 }
 
 /// What the operations of a history look like.
 #[expect(clippy::struct_excessive_bools, reason = "each flag records an independent property of the reads")]
-struct Look<'h> {
+struct HistoryProfile<'h> {
     operations: Vec<&'h str>,
     /// The names of the steps of transactions.
     steps: BTreeSet<&'h str>,
     /// Whether a read showed several values.
-    reads_many: bool,
+    has_list_read: bool,
     /// Whether a read showed a map.
-    reads_maps: bool,
+    has_map_read: bool,
     /// Whether a read showed one value.
-    reads_one: bool,
+    has_int_read: bool,
     /// Whether a list was written or added as one value.
-    gives_many: bool,
+    has_list_argument: bool,
     /// Whether nothing was ever given, and every answer was a whole number.
-    answers_numbers: bool,
+    only_returns_ints: bool,
 }
 
 /// No model has as many operations.
-const MOST_OPERATIONS: usize = 32;
+const MAX_OP_NAMES: usize = 32;
 
 /// The steps of transactions on registers, where some read by a predicate.
-const WITH_PREDICATES: [&str; 5] = ["w", "r", "rp", "insert", "delete"];
+const PREDICATE_TXN_STEPS: [&str; 5] = ["w", "r", "rp", "insert", "delete"];
 
 /// As many transactions are looked into.
-const SAMPLE: usize = 1000;
+const TXN_SAMPLE_SIZE: usize = 1000;
 
-impl<'h> Look<'h> {
-    fn of(history: &'h History) -> Look<'h> {
-        let mut look = Look {
+impl<'h> HistoryProfile<'h> {
+    fn from_history(history: &'h History) -> HistoryProfile<'h> {
+        let mut profile = HistoryProfile {
             operations: Vec::new(),
             steps: BTreeSet::new(),
-            reads_many: false,
-            reads_maps: false,
-            reads_one: false,
-            gives_many: false,
-            answers_numbers: true,
+            has_list_read: false,
+            has_map_read: false,
+            has_int_read: false,
+            has_list_argument: false,
+            only_returns_ints: true,
         };
-        let mut transactions = 0;
-        for event in clients(history) {
+        let mut sampled_txns = 0;
+        for event in client_events(history) {
             let f = &*event.f;
-            if look.operations.len() < MOST_OPERATIONS && !look.operations.contains(&f) {
-                look.operations.push(f);
+            if profile.operations.len() < MAX_OP_NAMES && !profile.operations.contains(&f) {
+                profile.operations.push(f);
             }
-            look.answers_numbers &= match event.kind {
+            profile.only_returns_ints &= match event.kind {
                 Kind::Ok => matches!(event.value, Value::Int(_)),
                 _ => event.value.is_nil(),
             };
             let Value::List(items) = &event.value else {
-                let is_answer = f == "read" && event.kind == Kind::Ok;
-                look.reads_one |= is_answer && matches!(event.value, Value::Int(_));
-                look.reads_maps |= is_answer && event.value.as_refused().is_none() && event.value.as_map().is_some();
+                let is_ok_read = f == "read" && event.kind == Kind::Ok;
+                profile.has_int_read |= is_ok_read && matches!(event.value, Value::Int(_));
+                profile.has_map_read |=
+                    is_ok_read && event.value.as_refused().is_none() && event.value.as_map().is_some();
                 continue;
             };
-            look.reads_many |= f == "read" && event.kind == Kind::Ok;
-            look.gives_many |= f != "read" && event.kind == Kind::Invoke;
-            if transactions < SAMPLE {
+            profile.has_list_read |= f == "read" && event.kind == Kind::Ok;
+            profile.has_list_argument |= f != "read" && event.kind == Kind::Invoke;
+            if sampled_txns < TXN_SAMPLE_SIZE {
                 let steps = items.iter().filter_map(|item| item.as_list()?.first()?.as_text());
-                look.steps.extend(steps);
-                transactions += 1;
+                profile.steps.extend(steps);
+                sampled_txns += 1;
             }
         }
-        look
+        profile
     }
 
-    fn is_among(&self, operations: &[&str]) -> bool {
-        self.operations.iter().all(|f| operations.contains(f) || named(operations, f).is_some())
+    fn uses_only(&self, operations: &[&str]) -> bool {
+        self.operations.iter().all(|f| operations.contains(f) || resolve_alias(operations, f).is_some())
     }
 
-    fn has_steps(&self, known: &[&str]) -> bool {
-        !self.steps.is_empty() && self.steps.iter().all(|step| known.contains(step))
+    fn has_only_steps(&self, allowed_steps: &[&str]) -> bool {
+        !self.steps.is_empty() && self.steps.iter().all(|step| allowed_steps.contains(step))
     }
 
     /// The models of transactions whose steps these are.
-    fn of_steps(&self) -> &'static [&'static str] {
-        if self.has_steps(&["append", "r"]) && self.steps.contains("append") {
+    fn transactional_models(&self) -> &'static [&'static str] {
+        if self.has_only_steps(&["append", "r"]) && self.steps.contains("append") {
             &["list-append"]
-        } else if self.has_steps(&["w", "r"]) {
+        } else if self.has_only_steps(&["w", "r"]) {
             if self.operations.contains(&"read") { &["long-fork", "rw-register"] } else { &["rw-register"] }
-        } else if self.has_steps(&WITH_PREDICATES) {
+        } else if self.has_only_steps(&PREDICATE_TXN_STEPS) {
             &["rw-register"]
-        } else if self.has_steps(&["read", "write", "r", "w"]) {
+        } else if self.has_only_steps(&["read", "write", "r", "w"]) {
             &["multi-register"]
-        } else if self.has_steps(&["send", "poll", "rebalance"]) {
+        } else if self.has_only_steps(&["send", "poll", "rebalance"]) {
             &["kafka"]
         } else {
             &[]
@@ -201,29 +204,29 @@ impl<'h> Look<'h> {
 
 /// The models that have all operations of `history`, the likeliest first; none if there is none or nothing is done.
 pub fn models(history: &History) -> Vec<&'static str> {
-    let look = Look::of(history);
-    if look.operations.is_empty() {
+    let profile = HistoryProfile::from_history(history);
+    if profile.operations.is_empty() {
         return Vec::new();
     }
-    let by_steps = look.of_steps();
-    let has = |f: &str| look.operations.contains(&f);
+    let txn_models = profile.transactional_models();
+    let has_op = |f: &str| profile.operations.contains(&f);
     // transactions of other steps are those of no model, whatever else is done
-    if !by_steps.is_empty() || has("txn") {
-        return by_steps.to_vec();
+    if !txn_models.is_empty() || has_op("txn") {
+        return txn_models.to_vec();
     }
-    let candidates: &[&str] = if has("cas") || has("claim") {
+    let candidates: &[&str] = if has_op("cas") || has_op("claim") {
         &["cas-register"]
-    } else if look.operations == ["insert"] {
+    } else if profile.operations == ["insert"] {
         &["adya-g2"]
-    } else if look.is_among(&["acquire", "release"]) && is_taken_again(history) {
+    } else if profile.uses_only(&["acquire", "release"]) && has_reentrant_acquire(history) {
         &["reentrant-mutex", "mutex"]
-    } else if look.reads_maps {
+    } else if profile.has_map_read {
         &["bank", "swap", "monotonic-cycle"]
-    } else if has("get") && has("append") {
+    } else if has_op("get") && has_op("append") {
         &["kv"]
-    } else if look.reads_many && !look.gives_many {
+    } else if profile.has_list_read && !profile.has_list_argument {
         &["set-full", "set", "set-lin", "causal-reverse", "bank"]
-    } else if look.reads_one {
+    } else if profile.has_int_read {
         &["register", "counter", "counter-lin"]
     } else {
         &[
@@ -243,37 +246,41 @@ pub fn models(history: &History) -> Vec<&'static str> {
             "auction",
         ]
     };
-    let fits = |model: &&str| operations(model).is_some_and(|known| look.is_among(known));
-    let first: Vec<&str> = candidates.iter().copied().filter(fits).collect();
+    let fits = |model: &&str| model_operations(model).is_some_and(|model_ops| profile.uses_only(model_ops));
+    let matches: Vec<&str> = candidates.iter().copied().filter(fits).collect();
     // a clock, or a store that says how far it is
-    if first.is_empty() && look.answers_numbers && look.operations.len() == 1 {
+    if matches.is_empty() && profile.only_returns_ints && profile.operations.len() == 1 {
         return vec!["timestamps", "revisions", "unique-ids"];
     }
-    if first.is_empty() && !look.reads_maps {
-        return all().map(|(model, _)| model).filter(fits).take(3).collect();
+    if matches.is_empty() && !profile.has_map_read {
+        return all_models().map(|(model, _)| model).filter(fits).take(3).collect();
     }
-    first
+    matches
 }
 
 /// The model to judge `history` by where none is named: none if it only reads, which says little about what it reads.
-pub fn likeliest(history: &History) -> Option<&'static str> {
-    let look = Look::of(history);
+pub fn infer_model(history: &History) -> Option<&'static str> {
+    let profile = HistoryProfile::from_history(history);
     let is_read = |name: &&str| matches!(*name, "read" | "r" | "get");
-    let names = if look.of_steps().is_empty() { look.operations } else { look.steps.into_iter().collect() };
+    let names = if profile.transactional_models().is_empty() {
+        profile.operations
+    } else {
+        profile.steps.into_iter().collect()
+    };
     // a list of what was written may be of any order, so that it says nothing of the model
-    let is_meant = |model: &&str| !matches!(*model, "causal-reverse" | "comments");
-    let likeliest = models(history).first().copied().filter(is_meant);
+    let is_inferable = |model: &&str| !matches!(*model, "causal-reverse" | "comments");
+    let best_match = models(history).first().copied().filter(is_inferable);
     // a lock that is taken again allows that, or is broken; and numbers may have to grow or only to differ
-    likeliest.filter(|model| !names.iter().all(is_read) && !matches!(*model, "reentrant-mutex" | "timestamps"))
+    best_match.filter(|model| !names.iter().all(is_read) && !matches!(*model, "reentrant-mutex" | "timestamps"))
 }
 
 /// Whether somebody took a lock that it held.
-fn is_taken_again(history: &History) -> bool {
-    let mut holds = BTreeSet::new();
-    clients(history).filter(|event| event.kind == Kind::Ok).any(|event| match &*event.f {
-        "acquire" | "lock" => !holds.insert(&event.process),
+fn has_reentrant_acquire(history: &History) -> bool {
+    let mut holders = BTreeSet::new();
+    client_events(history).filter(|event| event.kind == Kind::Ok).any(|event| match &*event.f {
+        "acquire" | "lock" => !holders.insert(&event.process),
         _ => {
-            holds.remove(&event.process);
+            holders.remove(&event.process);
             false
         }
     })
@@ -281,20 +288,21 @@ fn is_taken_again(history: &History) -> bool {
 
 /// An operation of `history` that `model` does not have, if another model has them all: then the wrong one was named.
 pub fn unknown_operation<'h>(model: &str, history: &'h History) -> Option<&'h str> {
-    let look = Look::of(history);
-    let model = model.strip_prefix("independent-").filter(|each| *each != "register").unwrap_or(model);
+    let profile = HistoryProfile::from_history(history);
+    let model = model.strip_prefix("independent-").filter(|inner_model| *inner_model != "register").unwrap_or(model);
     let kind = model.split('/').next().unwrap_or(model);
     let steps: &[&str] = match kind {
         "list-append" => &["append", "r"],
-        "rw-register" => &WITH_PREDICATES,
+        "rw-register" => &PREDICATE_TXN_STEPS,
         "rw-register(session)" => &["w", "r"],
         _ => {
-            let known = operations(model)?;
-            let is_strange = |f: &&str| !known.contains(f) && named(known, f).is_none();
-            return look.operations.into_iter().find(is_strange);
+            let model_ops = model_operations(model)?;
+            let is_unsupported = |f: &&str| !model_ops.contains(f) && resolve_alias(model_ops, f).is_none();
+            return profile.operations.into_iter().find(is_unsupported);
         }
     };
-    let of_others = look.steps.iter().find(|step| !steps.contains(step)).copied();
-    of_others
-        .or_else(|| if look.steps.is_empty() { look.operations.iter().find(|f| **f != "txn").copied() } else { None })
+    let unsupported_step = profile.steps.iter().find(|step| !steps.contains(step)).copied();
+    unsupported_step.or_else(|| {
+        if profile.steps.is_empty() { profile.operations.iter().find(|f| **f != "txn").copied() } else { None }
+    })
 }

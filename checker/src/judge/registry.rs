@@ -5,8 +5,8 @@ use crate::objects::adya_g2::AdyaG2;
 use crate::objects::auction::Auction;
 use crate::objects::fencing::Fencing;
 use crate::objects::final_set::FinalSet;
-use crate::objects::growing::Growing;
-use crate::objects::growing_map::GrowingMap;
+use crate::objects::growing::Monotonic;
+use crate::objects::growing_map::MonotonicMap;
 use crate::objects::kafka::Kafka;
 use crate::objects::leader::Leader;
 use crate::objects::mailbox::Mailbox;
@@ -23,31 +23,31 @@ use crate::txn::swap::Swaps;
 type Entry = (&'static str, &'static [&'static str], fn() -> Box<dyn Checker>);
 
 /// What is done to logs. Who crashes on purpose begins anew as another process.
-const LOGS: &[&str] = &["send", "poll", "txn", "assign", "subscribe", "crash", "debug-topic-partitions"];
-const SET: &[&str] = &["add", "read"];
-const ANY: &[&str] = &[];
+const LOG_OPS: &[&str] = &["send", "poll", "txn", "assign", "subscribe", "crash", "debug-topic-partitions"];
+const SET_OPS: &[&str] = &["add", "read"];
+const ANY_OPS: &[&str] = &[];
 
 /// All of them.
-pub(crate) const EMPTY: &[Entry] = &[
-    ("set", SET, || Box::new(FinalSet)),
-    ("set-full", SET, || Box::new(SetFull::default())),
+pub(crate) const EMPTY_START_MODELS: &[Entry] = &[
+    ("set", SET_OPS, || Box::new(FinalSet)),
+    ("set-full", SET_OPS, || Box::new(SetFull::default())),
     ("unique-ids", &["generate"], || Box::new(Unique)),
-    ("timestamps", ANY, || Box::new(Growing { strictly: true })),
-    ("revisions", ANY, || Box::new(Growing { strictly: false })),
-    ("monotonic-cycle", &["inc", "increment", "read"], || Box::new(GrowingMap)),
+    ("timestamps", ANY_OPS, || Box::new(Monotonic { strictly: true })),
+    ("revisions", ANY_OPS, || Box::new(Monotonic { strictly: false })),
+    ("monotonic-cycle", &["inc", "increment", "read"], || Box::new(MonotonicMap)),
     ("total-queue", &["enqueue", "dequeue", "drain"], || Box::new(TotalQueue)),
-    ("unordered-queue(naive)", ANY, || Box::new(UnorderedQueue)),
+    ("unordered-queue(naive)", ANY_OPS, || Box::new(UnorderedQueue)),
     ("auction", &["bid", "announce"], || Box::new(Auction { linearizable: true, settled_from: 0 })),
     ("swap", &["create", "swap", "read"], || Box::new(Swaps)),
-    ("long-fork", ANY, || Box::new(LongFork)),
+    ("long-fork", ANY_OPS, || Box::new(LongFork)),
     ("causal-reverse", &["write", "read"], || Box::new(CausalReverse)),
     ("comments", &["write", "read"], || Box::new(CausalReverse)),
     ("adya-g2", &["insert"], || Box::new(AdyaG2)),
-    ("kafka", LOGS, || Box::new(Kafka { rebalanced: false })),
-    ("kafka(subscribe)", LOGS, || Box::new(Kafka { rebalanced: true })),
-    ("fencing", ANY, || Box::new(Fencing)),
+    ("kafka", LOG_OPS, || Box::new(Kafka { rebalanced: false })),
+    ("kafka(subscribe)", LOG_OPS, || Box::new(Kafka { rebalanced: true })),
+    ("fencing", ANY_OPS, || Box::new(Fencing)),
     ("leader", &["act"], || Box::new(Leader)),
-    ("mailbox", ANY, || Box::new(Mailbox)),
-    ("runs-once", ANY, || Box::new(RunsOnce::default())),
+    ("mailbox", ANY_OPS, || Box::new(Mailbox)),
+    ("runs-once", ANY_OPS, || Box::new(RunsOnce::default())),
     ("word-count", &["submit", "read"], || Box::new(WordCount)),
 ];

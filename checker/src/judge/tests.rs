@@ -1,36 +1,36 @@
 //! Models by their names, and what they say of small histories.
 
 use super::*;
-use crate::history::drawing::draw;
+use crate::history::notation::parse_history;
 
 #[test]
-fn an_operation_that_the_model_does_not_have_leaves_the_verdict_open() {
-    let word = |model: &str, lines: &str| {
-        let history = draw(lines);
+fn unsupported_operation_gives_an_unknown_verdict() {
+    let verdict_text = |model: &str, lines: &str| {
+        let history = parse_history(lines);
         match judge(model, None, &history, Options::default()).expect("the model is known").verdict {
             Verdict::Unknown(cause) => cause.to_string(),
             verdict => format!("{}", verdict.is_invalid()),
         }
     };
-    let kept = "0 invoke add 1\n0 ok add 1\n1 invoke read\n1 ok read [1]";
-    let gone = "0 invoke add 1\n0 ok add 1\n0 invoke del 1\n0 ok del 1\n1 invoke read\n1 ok read []";
+    let add_only = "0 invoke add 1\n0 ok add 1\n1 invoke read\n1 ok read [1]";
+    let with_delete = "0 invoke add 1\n0 ok add 1\n0 invoke del 1\n0 ok del 1\n1 invoke read\n1 ok read []";
     for model in ["set", "set-full"] {
-        assert_eq!(word(model, kept), "false");
-        assert_eq!(word(model, gone), "the model has no operation `del`; its operations are add, read");
+        assert_eq!(verdict_text(model, add_only), "false");
+        assert_eq!(verdict_text(model, with_delete), "the model has no operation `del`; its operations are add, read");
     }
 }
 
 #[test]
-fn a_counter_that_converges_is_judged_by_the_reads_that_are_marked_as_final() {
-    let verdict = |early: i64, last: i64, mark: &str| {
+fn pn_counter_checks_only_final_reads() {
+    let verdict = |early_value: i64, final_value: i64, mark: &str| {
         let text = format!(
             "{{:process 0 :type :invoke :f :add :value 2}} {{:process 0 :type :ok :f :add :value 2}}
-             {{:process 1 :type :invoke :f :read}} {{:process 1 :type :ok :f :read :value {early}}}
-             {{:process 1 :type :invoke :f :read {mark}}} {{:process 1 :type :ok :f :read :value {last} :final? true}}"
+             {{:process 1 :type :invoke :f :read}} {{:process 1 :type :ok :f :read :value {early_value}}}
+             {{:process 1 :type :invoke :f :read {mark}}} {{:process 1 :type :ok :f :read :value {final_value} :final? true}}"
         );
-        let read = crate::formats::read(text.as_bytes(), None).expect("Jepsen's maps");
-        let options = Options { final_from: read.final_from, ..Options::default() };
-        judge("pn-counter(final reads)", None, &read.history, options).expect("a known model").verdict
+        let imported = crate::formats::read(text.as_bytes(), None).expect("Jepsen's maps");
+        let options = Options { final_from: imported.final_from, ..Options::default() };
+        judge("pn-counter(final reads)", None, &imported.history, options).expect("a known model").verdict
     };
     for mark in [":final? true", ""] {
         assert_eq!(verdict(0, 2, mark), Verdict::VALID, "the value had not converged yet");
@@ -39,38 +39,40 @@ fn a_counter_that_converges_is_judged_by_the_reads_that_are_marked_as_final() {
 }
 
 #[test]
-fn what_fits_is_proposed_and_taken_only_where_it_is_sure() {
-    let fits = |lines: &str| (fitting::models(&draw(lines)).first().copied(), fitting::likeliest(&draw(lines)));
-    let again = "0 invoke acquire\n0 ok acquire\n0 invoke acquire\n0 ok acquire";
-    assert_eq!(fits(again), (Some("reentrant-mutex"), None));
-    assert_eq!(fits("0 invoke acquire\n0 ok acquire"), (Some("mutex"), Some("mutex")));
-    assert_eq!(fits("0 invoke get-ts\n0 ok get-ts 5"), (Some("timestamps"), None));
-    assert_eq!(fits("0 invoke insert [1 [2 nil]]\n0 ok insert [1 [2 nil]]").1, Some("adya-g2"));
-    let grown = "0 invoke inc x\n0 ok inc [x 5]\n1 invoke read\n1 ok read {x 5 y 1}";
-    assert_eq!(fits(grown).1, Some("monotonic-cycle"));
+fn suggests_models_but_infers_only_unambiguous_ones() {
+    let suggested_and_inferred = |lines: &str| {
+        (fitting::models(&parse_history(lines)).first().copied(), fitting::infer_model(&parse_history(lines)))
+    };
+    let double_acquire = "0 invoke acquire\n0 ok acquire\n0 invoke acquire\n0 ok acquire";
+    assert_eq!(suggested_and_inferred(double_acquire), (Some("reentrant-mutex"), None));
+    assert_eq!(suggested_and_inferred("0 invoke acquire\n0 ok acquire"), (Some("mutex"), Some("mutex")));
+    assert_eq!(suggested_and_inferred("0 invoke get-ts\n0 ok get-ts 5"), (Some("timestamps"), None));
+    assert_eq!(suggested_and_inferred("0 invoke insert [1 [2 nil]]\n0 ok insert [1 [2 nil]]").1, Some("adya-g2"));
+    let incremented_map = "0 invoke inc x\n0 ok inc [x 5]\n1 invoke read\n1 ok read {x 5 y 1}";
+    assert_eq!(suggested_and_inferred(incremented_map).1, Some("monotonic-cycle"));
 }
 
 #[test]
-fn every_name_has_a_checker_and_no_other_has() {
+fn accepts_exactly_the_listed_model_names() {
     for name in names() {
-        assert_eq!(knows(name, None), Ok(()), "{name}");
+        assert_eq!(validate_model(name, None), Ok(()), "{name}");
     }
-    assert!(matches!(knows("registre", None), Err(Unjudged::Model(UnknownModel::Name(_)))));
+    assert!(matches!(validate_model("registre", None), Err(JudgeError::Model(UnknownModel::Name(_)))));
 }
 
 #[test]
-fn the_strongest_level_that_holds_is_named_alone() {
-    let skew = "0 invoke txn [[r x nil] [append y 1]]\n1 invoke txn [[r y nil] [append x 1]]\n\
+fn reports_only_the_strongest_valid_level() {
+    let write_skew = "0 invoke txn [[r x nil] [append y 1]]\n1 invoke txn [[r y nil] [append x 1]]\n\
                 0 ok txn [[r x []] [append y 1]]\n1 ok txn [[r y []] [append x 1]]";
-    let judged = judge("list-append", None, &draw(skew), Options::default()).expect("a known model");
-    assert!(judged.verdict.is_invalid());
-    assert_eq!(strongest(&judged.levels), ["strong-snapshot-isolation"]);
-    assert!(judged.levels["update-serializable"].is_invalid(), "both transactions write");
+    let result = judge("list-append", None, &parse_history(write_skew), Options::default()).expect("a known model");
+    assert!(result.verdict.is_invalid());
+    assert_eq!(strongest(&result.levels), ["strong-snapshot-isolation"]);
+    assert!(result.levels["update-serializable"].is_invalid(), "both transactions write");
 }
 
 #[test]
-fn every_key_of_tuples_is_an_object_of_its_own() {
-    let verdict = |model: &str, lines: &str| match judge(model, None, &draw(lines), Options::default()) {
+fn checks_each_key_of_an_independent_history_separately() {
+    let verdict = |model: &str, lines: &str| match judge(model, None, &parse_history(lines), Options::default()) {
         Ok(Judgement { verdict: Verdict::Invalid(_), .. }) => "invalid",
         Ok(Judgement { verdict: Verdict::VALID, .. }) => "valid",
         _ => "neither",
@@ -94,59 +96,60 @@ fn every_key_of_tuples_is_an_object_of_its_own() {
     assert_eq!(verdict("independent-kafka", banks), "neither");
     let comment = |key: &str, id: i64| format!("0 invoke write [{key} {id}]\n0 ok write [{key} {id}]\n");
     let comments = comment("a", 1) + &comment("b", 2) + &comment("a", 3);
-    for (key, seen, expected) in
+    for (key, visible_ids, expected) in
         [("a", "1 3", "valid"), ("a", "3", "invalid"), ("b", "2", "valid"), ("a", "2", "invalid")]
     {
-        let read = format!("1 invoke read [{key} nil]\n1 ok read [{key} [{seen}]]");
+        let read = format!("1 invoke read [{key} nil]\n1 ok read [{key} [{visible_ids}]]");
         assert_eq!(verdict("comments", &format!("{comments}{read}")), expected, "{read}");
     }
 }
 
 #[test]
-fn transactions_are_held_to_the_level_that_is_named() {
-    let judged = |model: &str, lines: &str| {
-        judge(model, None, &draw(lines), Options::default()).map(|judged| judged.verdict.is_invalid())
+fn checks_transactions_against_the_requested_level() {
+    let is_invalid = |model: &str, lines: &str| {
+        judge(model, None, &parse_history(lines), Options::default()).map(|is_invalid| is_invalid.verdict.is_invalid())
     };
-    let skew = "0 invoke txn [[r x nil] [append y 1]]\n1 invoke txn [[r y nil] [append x 1]]\n\
+    let write_skew = "0 invoke txn [[r x nil] [append y 1]]\n1 invoke txn [[r y nil] [append x 1]]\n\
                 0 ok txn [[r x []] [append y 1]]\n1 ok txn [[r y []] [append x 1]]";
-    assert_eq!(judged("list-append/snapshot-isolation", skew), Ok(false));
-    assert_eq!(judged("list-append/serializable", skew), Ok(true));
+    assert_eq!(is_invalid("list-append/snapshot-isolation", write_skew), Ok(false));
+    assert_eq!(is_invalid("list-append/serializable", write_skew), Ok(true));
     let stale = "0 invoke txn [[w x 1]]\n0 ok txn [[w x 1]]\n1 invoke txn [[r x nil]]\n1 ok txn [[r x nil]]";
-    assert_eq!(judged("rw-register/serializable", stale), Ok(false));
-    assert_eq!(judged("rw-register/strict-serializable", stale), Ok(true));
-    let back = "0 invoke txn [[w x 1]]\n0 ok txn [[w x 1]]\n0 invoke txn [[w x 2]]\n0 ok txn [[w x 2]]\n\
+    assert_eq!(is_invalid("rw-register/serializable", stale), Ok(false));
+    assert_eq!(is_invalid("rw-register/strict-serializable", stale), Ok(true));
+    let non_monotonic_read = "0 invoke txn [[w x 1]]\n0 ok txn [[w x 1]]\n0 invoke txn [[w x 2]]\n0 ok txn [[w x 2]]\n\
                 1 invoke txn [[r x nil]]\n1 ok txn [[r x 2]]\n1 invoke txn [[r x nil]]\n1 ok txn [[r x 1]]";
-    assert_eq!(judged("rw-register/serializable", back), Ok(false));
-    assert_eq!(judged("rw-register/strong-session-serializable", back), Ok(true));
-    for unknown in ["list-append/serialisable", "rw-register(session)/prefix"] {
-        let refused = judged(unknown, skew).expect_err("no such level").to_string();
-        assert!(refused.starts_with("unknown level `") && refused.contains("causal"), "{refused}");
+    assert_eq!(is_invalid("rw-register/serializable", non_monotonic_read), Ok(false));
+    assert_eq!(is_invalid("rw-register/strong-session-serializable", non_monotonic_read), Ok(true));
+    for bad_level in ["list-append/serialisable", "rw-register(session)/prefix"] {
+        let message = is_invalid(bad_level, write_skew).expect_err("no such level").to_string();
+        assert!(message.starts_with("unknown level `") && message.contains("causal"), "{message}");
     }
-    let unknown = judged("bank/serializable", skew);
-    assert!(matches!(unknown, Err(Unjudged::Model(UnknownModel::Name(_)))), "{unknown:?}");
+    let bad_level = is_invalid("bank/serializable", write_skew);
+    assert!(matches!(bad_level, Err(JudgeError::Model(UnknownModel::Name(_)))), "{bad_level:?}");
 }
 
 #[test]
-fn a_value_that_nobody_wrote_may_be_the_first_of_a_published_history() {
-    let judged = |text: &str| judge("rw-register", None, &draw(text), Options::default()).expect("a known model");
+fn treats_one_unwritten_value_as_the_initial_value() {
+    let check =
+        |text: &str| judge("rw-register", None, &parse_history(text), Options::default()).expect("a known model");
     let read = |value: &str| format!("0 invoke txn [[r x nil]]\n0 ok txn [[r x {value}]]\n");
-    assert!(!judged(&read("7")).verdict.is_invalid());
-    assert!(!judged(&(read("7") + &read("7"))).verdict.is_invalid());
-    assert!(judged(&(read("7") + &read("8"))).verdict.is_invalid());
-    assert!(judged(&(read("nil") + &read("7"))).verdict.is_invalid());
+    assert!(!check(&read("7")).verdict.is_invalid());
+    assert!(!check(&(read("7") + &read("7"))).verdict.is_invalid());
+    assert!(check(&(read("7") + &read("8"))).verdict.is_invalid());
+    assert!(check(&(read("nil") + &read("7"))).verdict.is_invalid());
     let overwritten = "0 invoke txn [[w x 1]]\n0 ok txn [[w x 1]]\n".to_owned();
-    assert!(!judged(&(read("7") + &overwritten)).verdict.is_invalid());
-    assert!(judged(&(overwritten + &read("7"))).verdict.is_invalid());
+    assert!(!check(&(read("7") + &overwritten)).verdict.is_invalid());
+    assert!(check(&(overwritten + &read("7"))).verdict.is_invalid());
 }
 
 #[test]
 fn registers_in_transactions_start_with_the_stated_initial_value() {
     let is_invalid = |model: &str, init, text: &str| {
-        judge(model, init, &draw(text), Options::default()).expect("a known model").verdict.is_invalid()
+        judge(model, init, &parse_history(text), Options::default()).expect("a known model").verdict.is_invalid()
     };
     let read = "0 invoke txn [[r x nil]]\n0 ok txn [[r x 7]]\n";
     assert!(is_invalid("rw-register", Some("nil"), read));
-    assert!(remarks("rw-register", None, &draw(read))[0].contains("assumed to be the initial value"));
+    assert!(remarks("rw-register", None, &parse_history(read))[0].contains("assumed to be the initial value"));
     for level in levels("rw-register") {
         let model = format!("rw-register/{level}");
         assert!(is_invalid(&model, None, read) && is_invalid(&model, Some("0"), read), "{model}");
@@ -158,7 +161,8 @@ fn registers_in_transactions_start_with_the_stated_initial_value() {
 
 #[test]
 fn no_model_accepts_a_value_that_was_never_written() {
-    let registers = names().filter(|name| fitting::operations(name).is_some_and(|known| known.contains(&"cas")));
+    let registers =
+        names().filter(|name| fitting::model_operations(name).is_some_and(|model_ops| model_ops.contains(&"cas")));
     let registers: Vec<&str> = registers.filter(|name| *name != "independent-register").collect();
     let sessions: Vec<&str> = names().filter(|name| name.starts_with("rw-register(session)")).collect();
     let mut accepted = Vec::new();
@@ -180,7 +184,7 @@ fn no_model_accepts_a_value_that_was_never_written() {
         (&["long-fork"], "write [[w 0 1]]", "read [[r 0 nil] [r 1 nil]]", "read [[r 0 1] [r 1 SEEN]]"),
     ] {
         let response = response.replace("SEEN", "99");
-        let history = draw(&format!("0 invoke {write}\n0 ok {write}\n1 invoke {read}\n1 ok {response}"));
+        let history = parse_history(&format!("0 invoke {write}\n0 ok {write}\n1 invoke {read}\n1 ok {response}"));
         for model in models {
             let verdict = judge(model, None, &history, Options::default()).expect("a known model").verdict;
             accepted.extend((!verdict.is_invalid()).then(|| format!("{model}: {verdict:?}")));
@@ -190,20 +194,21 @@ fn no_model_accepts_a_value_that_was_never_written() {
 }
 
 #[test]
-fn an_initial_value_is_honoured_or_refused() {
+fn initial_value_is_either_used_or_rejected() {
     for model in names() {
-        let refused = matches!(knows(model, Some("{")), Err(Unjudged::Model(UnknownModel::Initial { .. })));
-        assert!(refused, "{model} accepts `{{` as its initial value");
+        let is_rejected =
+            matches!(validate_model(model, Some("{")), Err(JudgeError::Model(UnknownModel::Initial { .. })));
+        assert!(is_rejected, "{model} accepts `{{` as its initial value");
     }
-    let read = |f: &str, answer: &str| draw(&format!("0 invoke {f}\n0 ok {f} {answer}"));
-    let judged = |model: &str, init: &str, history: &History| {
-        judge(model, Some(init), history, Options::default()).map(|judged| judged.verdict.is_invalid())
+    let read = |f: &str, response: &str| parse_history(&format!("0 invoke {f}\n0 ok {f} {response}"));
+    let is_invalid = |model: &str, init: &str, history: &History| {
+        judge(model, Some(init), history, Options::default()).map(|is_invalid| is_invalid.verdict.is_invalid())
     };
     for model in ["counter", "pn-counter(final reads)", "counter-lin"] {
-        assert_eq!(judged(model, "5", &read("read", "5")), Ok(false), "{model}");
-        assert_eq!(judged(model, "0", &read("read", "5")), Ok(true), "{model}");
+        assert_eq!(is_invalid(model, "5", &read("read", "5")), Ok(false), "{model}");
+        assert_eq!(is_invalid(model, "0", &read("read", "5")), Ok(true), "{model}");
     }
-    assert_eq!(judged("bank", "10", &read("read", "{a 4 b 6}")), Ok(false));
-    assert_eq!(judged("bank", "11", &read("read", "{a 4 b 6}")), Ok(true));
-    assert!(knows("list-append", Some("7")).is_err() && knows("total-queue", Some("[]")).is_ok());
+    assert_eq!(is_invalid("bank", "10", &read("read", "{a 4 b 6}")), Ok(false));
+    assert_eq!(is_invalid("bank", "11", &read("read", "{a 4 b 6}")), Ok(true));
+    assert!(validate_model("list-append", Some("7")).is_err() && validate_model("total-queue", Some("[]")).is_ok());
 }

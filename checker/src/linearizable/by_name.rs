@@ -72,26 +72,26 @@ pub fn by_name(name: &str, init: Option<&str>, options: Options) -> Result<Box<d
     let init = init.map_or("", |init| init.trim().trim_end_matches("per key").trim());
     Ok(match name {
         "register" | "cas-register" | "independent-register" | "claim" => {
-            let initial = scalar(init).ok_or_else(bad_initial)?;
+            let initial = parse_scalar(init).ok_or_else(bad_initial)?;
             let mut specification = RegisterSpec::new(initial);
             specification.tuples = name == "independent-register";
             if let Some(nil_reads) = options.nil_reads {
                 specification.nil_reads = nil_reads;
             }
-            boxed(specification, options)
+            boxed_checker(specification, options)
         }
         "multi-register" => {
-            let initial = assignments(init).ok_or_else(bad_initial)?;
-            boxed(MultiRegisterSpec { initial }, options)
+            let initial = parse_scalar_map(init).ok_or_else(bad_initial)?;
+            boxed_checker(MultiRegisterSpec { initial }, options)
         }
-        "kv" => match scalar(init).ok_or_else(bad_initial)? {
-            Value::Nil => boxed(KvSpec::default(), options),
-            Value::Text(initial) => boxed(KvSpec { initial }, options),
+        "kv" => match parse_scalar(init).ok_or_else(bad_initial)? {
+            Value::Nil => boxed_checker(KvSpec::default(), options),
+            Value::Text(initial) => boxed_checker(KvSpec { initial }, options),
             _ => return Err(bad_initial()),
         },
-        "counter-lin" => match scalar(init).ok_or_else(bad_initial)? {
-            Value::Nil => boxed(CounterSpec { initial: 0 }, options),
-            Value::Int(initial) => boxed(CounterSpec { initial }, options),
+        "counter-lin" => match parse_scalar(init).ok_or_else(bad_initial)? {
+            Value::Nil => boxed_checker(CounterSpec { initial: 0 }, options),
+            Value::Int(initial) => boxed_checker(CounterSpec { initial }, options),
             _ => return Err(bad_initial()),
         },
         "set-lin" | "fifo-queue" | "unordered-queue" | "stack" | "mutex" | "owner-mutex" | "fenced-mutex"
@@ -100,12 +100,12 @@ pub fn by_name(name: &str, init: Option<&str>, options: Options) -> Result<Box<d
         {
             return Err(bad_initial());
         }
-        "set-lin" => boxed(SetSpec, options),
-        "fifo-queue" | "unordered-queue" => boxed(QueueSpec { ordered: name == "fifo-queue" }, options),
-        "stack" => boxed(StackSpec, options),
-        "mutex" | "owner-mutex" => boxed(MutexSpec { owners: name == "owner-mutex" }, options),
-        "fenced-mutex" => boxed(FencedMutexSpec, options),
-        "reentrant-mutex" => boxed(ReentrantMutexSpec, options),
+        "set-lin" => boxed_checker(SetSpec, options),
+        "fifo-queue" | "unordered-queue" => boxed_checker(QueueSpec { ordered: name == "fifo-queue" }, options),
+        "stack" => boxed_checker(StackSpec, options),
+        "mutex" | "owner-mutex" => boxed_checker(MutexSpec { owners: name == "owner-mutex" }, options),
+        "fenced-mutex" => boxed_checker(FencedMutexSpec, options),
+        "reentrant-mutex" => boxed_checker(ReentrantMutexSpec, options),
         _ => return Err(UnknownModel::Name(name.to_owned())),
     })
 }
@@ -125,18 +125,18 @@ pub fn claim() -> Linearizable<RegisterSpec> {
     register()
 }
 
-fn boxed<S: Specification<Model: 'static> + 'static>(specification: S, options: Options) -> Box<dyn Checker> {
+fn boxed_checker<S: Specification<Model: 'static> + 'static>(specification: S, options: Options) -> Box<dyn Checker> {
     Box::new(Linearizable::new(specification).limits(options.limits).engine(options.engine))
 }
 
 /// The initial value of a register under any condition, as [`by_name`] reads it.
-pub(crate) fn initial(model: &str, init: Option<&str>) -> Result<Value, UnknownModel> {
+pub(crate) fn parse_initial(model: &str, init: Option<&str>) -> Result<Value, UnknownModel> {
     let text = init.unwrap_or_default();
-    scalar(text.trim()).ok_or_else(|| UnknownModel::Initial { model: model.to_owned(), init: text.to_owned() })
+    parse_scalar(text.trim()).ok_or_else(|| UnknownModel::Initial { model: model.to_owned(), init: text.to_owned() })
 }
 
 /// A number, a string, a truth value or nil.
-fn scalar(text: &str) -> Option<Value> {
+fn parse_scalar(text: &str) -> Option<Value> {
     match text {
         "" | "nil" | "null" => return Some(Value::Nil),
         "true" => return Some(Value::Bool(true)),
@@ -151,15 +151,15 @@ fn scalar(text: &str) -> Option<Value> {
 }
 
 /// An EDN map of names to scalars: `{:x 0 :y 0}`.
-fn assignments(text: &str) -> Option<BTreeMap<Value, Value>> {
+fn parse_scalar_map(text: &str) -> Option<BTreeMap<Value, Value>> {
     if text.is_empty() {
         return Some(BTreeMap::new());
     }
     let inner = text.strip_prefix('{')?.strip_suffix('}')?;
-    let words: Vec<&str> = inner.split([' ', ',']).filter(|word| !word.is_empty()).collect();
-    let (pairs, rest) = words.as_chunks::<2>();
+    let tokens: Vec<&str> = inner.split([' ', ',']).filter(|token| !token.is_empty()).collect();
+    let (pairs, rest) = tokens.as_chunks::<2>();
     if !rest.is_empty() {
         return None;
     }
-    pairs.iter().map(|[name, value]| Some((scalar(name)?, scalar(value)?))).collect()
+    pairs.iter().map(|[name, value]| Some((parse_scalar(name)?, parse_scalar(value)?))).collect()
 }

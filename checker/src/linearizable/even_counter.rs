@@ -9,54 +9,54 @@
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
-use super::{Call, Decided};
+use super::{Call, Decision};
 use crate::models::counter::CounterOp;
 
 type CounterCall = Call<CounterOp, Option<i64>>;
 
 /// Decides, if all amounts but zero are the same.
-pub(crate) fn decide(initial: i64, calls: &[CounterCall]) -> Option<Decided> {
+pub(crate) fn decide(initial: i64, calls: &[CounterCall]) -> Option<Decision> {
     let amounts = || calls.iter().filter_map(|call| if let CounterOp::Add(n) = call.op { Some(n) } else { None });
     let amount = i128::from(amounts().find(|&amount| amount != 0).unwrap_or(1));
     if amounts().any(|other| other != 0 && i128::from(other) != amount) {
         return None;
     }
-    let wanted = |call: &CounterCall| Some((i128::from(call.ret_value??) - i128::from(initial), amount));
-    let until = |end: u64| (0..calls.len()).filter(move |&at| calls[at].call <= end);
+    let observed_sum = |call: &CounterCall| Some((i128::from(call.ret_value??) - i128::from(initial), amount));
+    let calls_invoked_by = |end: u64| (0..calls.len()).filter(move |&index| calls[index].call <= end);
     // of equal times a call comes before a return
-    let mut ends: Vec<(u64, bool, usize)> = Vec::with_capacity(2 * calls.len());
-    for (at, call) in calls.iter().enumerate() {
-        ends.push((call.call, false, at));
+    let mut endpoints: Vec<(u64, bool, usize)> = Vec::with_capacity(2 * calls.len());
+    for (index, call) in calls.iter().enumerate() {
+        endpoints.push((call.call, false, index));
         if !call.is_pending() {
-            ends.push((call.ret, true, at));
+            endpoints.push((call.ret, true, index));
         }
     }
-    ends.sort_unstable();
-    let mut taken = vec![false; calls.len()];
-    let mut open: BinaryHeap<Reverse<(u64, usize)>> = BinaryHeap::new();
-    let mut count = 0_i128;
-    for (_, returns, at) in ends {
-        let call = &calls[at];
+    endpoints.sort_unstable();
+    let mut is_applied = vec![false; calls.len()];
+    let mut open_adds: BinaryHeap<Reverse<(u64, usize)>> = BinaryHeap::new();
+    let mut applied_count = 0_i128;
+    for (_, is_return, index) in endpoints {
+        let call = &calls[index];
         match call.op {
             CounterOp::Add(0) => {}
-            CounterOp::Add(_) if !returns => open.push(Reverse((call.ret, at))),
+            CounterOp::Add(_) if !is_return => open_adds.push(Reverse((call.ret, index))),
             CounterOp::Add(_) => {
-                count += i128::from(!std::mem::replace(&mut taken[at], true));
+                applied_count += i128::from(!std::mem::replace(&mut is_applied[index], true));
             }
             CounterOp::Read => {
-                let Some((sum, amount)) = wanted(call) else { continue };
-                let number = sum / amount;
-                if sum % amount != 0 || number < 0 || (!returns && number < count) {
-                    return Some(Decided::not("impossible-sum", until(call.ret)));
+                let Some((sum, amount)) = observed_sum(call) else { continue };
+                let required_count = sum / amount;
+                if sum % amount != 0 || required_count < 0 || (!is_return && required_count < applied_count) {
+                    return Some(Decision::violation("impossible-sum", calls_invoked_by(call.ret)));
                 }
-                while returns && count < number {
-                    let Some(Reverse((_, next))) = open.pop() else {
-                        return Some(Decided::not("impossible-sum", until(call.ret)));
+                while is_return && applied_count < required_count {
+                    let Some(Reverse((_, earliest_add))) = open_adds.pop() else {
+                        return Some(Decision::violation("impossible-sum", calls_invoked_by(call.ret)));
                     };
-                    count += i128::from(!std::mem::replace(&mut taken[next], true));
+                    applied_count += i128::from(!std::mem::replace(&mut is_applied[earliest_add], true));
                 }
             }
         }
     }
-    Some(Decided::Linearizable)
+    Some(Decision::Linearizable)
 }

@@ -7,55 +7,55 @@
 
 use std::time::Duration;
 
-use super::call::Decoded;
-use super::general::{self, Answer, Stuck};
+use super::call::DecodedCalls;
+use super::general::{self, DeadEnd, SearchResult};
 use crate::Evidence;
 use crate::limits::{Budget, Limits};
 use crate::models::{Call, PENDING};
 use crate::models::{Calls, Model, Specification};
 
 /// Searches that one minimisation may make.
-const TRIES: usize = 2_000;
+const MAX_ATTEMPTS: usize = 2_000;
 /// What a check may spend on evidence: some tenths of a second.
-const EFFORT: u64 = 30_000_000;
+const TOTAL_EFFORT: u64 = 30_000_000;
 /// One try may spend a quarter of what is left of that, so that a hard one does not end all.
-const TRY: u64 = 4;
+const ATTEMPT_EFFORT_DIVISOR: u64 = 4;
 /// Each object of a check gets at least this for its evidence, or of a thousand bad ones all would go without.
-const LEAST: u64 = 10_000;
+const MIN_EFFORT_PER_OBJECT: u64 = 10_000;
 /// At most so many operations are listed one by one.
-pub(super) const LISTED: usize = 200;
+pub(super) const MAX_LISTED_OPS: usize = 200;
 
 /// What is left of the means to explain one contradiction.
-pub(crate) struct Means {
+pub(crate) struct EvidenceBudget {
     budget: Budget,
     effort: u64,
 }
 
-impl Means {
+impl EvidenceBudget {
     /// For one object of a check.
-    pub(crate) fn of(budget: &Budget) -> Means {
-        let effort = (EFFORT / budget.objects).max(LEAST);
-        Means { budget: Budget::start(Limits { time: Duration::MAX, ..budget.limits }), effort }
+    pub(crate) fn for_object(budget: &Budget) -> EvidenceBudget {
+        let effort = (TOTAL_EFFORT / budget.object_count).max(MIN_EFFORT_PER_OBJECT);
+        EvidenceBudget { budget: Budget::start(Limits { time: Duration::MAX, ..budget.limits }), effort }
     }
 
-    /// Whether `calls` are illegal, if a `share` of what is left tells that.
-    fn refute<S: Specification>(
+    /// Whether `calls` are illegal, if a `effort_divisor` of what is left tells that.
+    fn find_violation<S: Specification>(
         &mut self,
         specification: &S,
         calls: &Calls<S::Model>,
-        share: u64,
-    ) -> Option<Stuck<S::Model>> {
+        effort_divisor: u64,
+    ) -> Option<DeadEnd<S::Model>> {
         // a specification looks at all calls, by the values in them
         self.effort = self.effort.saturating_sub(2 * calls.len() as u64);
-        let needless = specification.needless(calls);
+        let is_redundant = specification.needless(calls);
         let initial = specification.initial();
-        let most = self.effort / share;
-        let mut left = most;
-        let answer = general::search_within(&initial, calls, &needless, &self.budget, &mut left);
-        self.effort -= most - left;
-        match answer {
-            Answer::Not(stuck) => Some(stuck),
-            Answer::Linearizable | Answer::Unknown(_) => None,
+        let allowance = self.effort / effort_divisor;
+        let mut remaining = allowance;
+        let result = general::search_with_effort_limit(&initial, calls, &is_redundant, &self.budget, &mut remaining);
+        self.effort -= allowance - remaining;
+        match result {
+            SearchResult::NotLinearizable(stuck) => Some(stuck),
+            SearchResult::Linearizable | SearchResult::Unknown(_) => None,
         }
     }
 }
@@ -64,30 +64,31 @@ impl Means {
 pub(crate) fn explain<S: Specification>(
     specification: &S,
     calls: &Calls<S::Model>,
-    means: &mut Means,
+    evidence_budget: &mut EvidenceBudget,
 ) -> Option<Evidence> {
-    let stuck = means.refute(specification, calls, 1)?;
-    Some(explain_stuck(specification, calls, stuck, means))
+    let stuck = evidence_budget.find_violation(specification, calls, 1)?;
+    Some(explain_stuck(specification, calls, stuck, evidence_budget))
 }
 
 /// The same, from where the search got stuck.
 pub(crate) fn explain_stuck<S: Specification>(
     specification: &S,
     calls: &Calls<S::Model>,
-    mut stuck: Stuck<S::Model>,
-    means: &mut Means,
+    mut stuck: DeadEnd<S::Model>,
+    evidence_budget: &mut EvidenceBudget,
 ) -> Evidence {
     let culprit = calls[stuck.culprit].index;
-    let left = cut::<S>(calls, calls[stuck.culprit].ret);
-    stuck.culprit = left.iter().position(|call| call.index == culprit).expect("the culprit returned before the cutoff");
-    let (left, stuck) = minimise(specification, left, stuck, means);
-    in_words(specification, &left, &stuck)
+    let remaining_calls = truncate_at::<S>(calls, calls[stuck.culprit].ret);
+    stuck.culprit =
+        remaining_calls.iter().position(|call| call.index == culprit).expect("the culprit returned before the cutoff");
+    let (remaining_calls, stuck) = minimize(specification, remaining_calls, stuck, evidence_budget);
+    describe_violation(specification, &remaining_calls, &stuck)
 }
 
 /// The history up to a return: what was open then is pending.
-fn cut<S: Specification>(calls: &Calls<S::Model>, end: u64) -> Decoded<S::Model> {
-    let before = calls.iter().filter(|call| call.call <= end).cloned();
-    before
+fn truncate_at<S: Specification>(calls: &Calls<S::Model>, end: u64) -> DecodedCalls<S::Model> {
+    let invoked_calls = calls.iter().filter(|call| call.call <= end).cloned();
+    invoked_calls
         .map(|call| if call.ret > end { Call { ret: PENDING, ret_value: None, ..call } } else { call })
         .filter(|call| !(call.is_pending() && S::Model::is_read(&call.op, None)))
         .collect()
@@ -95,84 +96,90 @@ fn cut<S: Specification>(calls: &Calls<S::Model>, end: u64) -> Decoded<S::Model>
 
 /// Removes bundles of calls, many at once as long as that works, then one by one. Gives what is left and where its search
 /// gets stuck.
-fn minimise<S: Specification>(
+fn minimize<S: Specification>(
     specification: &S,
-    mut calls: Decoded<S::Model>,
-    mut stuck: Stuck<S::Model>,
-    means: &mut Means,
-) -> (Decoded<S::Model>, Stuck<S::Model>) {
-    let needless = specification.needless(&calls);
-    stuck.culprit -= needless[..stuck.culprit].iter().filter(|needless| **needless).count();
-    let mut needless = needless.iter();
-    calls.retain(|_| !needless.next().is_some_and(|needless| *needless));
-    let mut tries = 0;
-    let mut chunk = usize::MAX;
-    while chunk > 0 && tries < TRIES && means.effort > 0 {
-        let bundles = bundles(specification, &calls);
-        chunk = chunk.min(bundles.len().div_ceil(2));
-        let (mut gone, mut smaller) = (vec![false; calls.len()], false);
-        for some in bundles.chunks(chunk.max(1)) {
-            if tries == TRIES || means.effort == 0 {
+    mut calls: DecodedCalls<S::Model>,
+    mut stuck: DeadEnd<S::Model>,
+    evidence_budget: &mut EvidenceBudget,
+) -> (DecodedCalls<S::Model>, DeadEnd<S::Model>) {
+    let is_redundant = specification.needless(&calls);
+    stuck.culprit -= is_redundant[..stuck.culprit].iter().filter(|is_redundant| **is_redundant).count();
+    let mut is_redundant = is_redundant.iter();
+    calls.retain(|_| !is_redundant.next().is_some_and(|is_redundant| *is_redundant));
+    let mut attempts = 0;
+    let mut chunk_size = usize::MAX;
+    while chunk_size > 0 && attempts < MAX_ATTEMPTS && evidence_budget.effort > 0 {
+        let bundles = removal_candidates(specification, &calls);
+        chunk_size = chunk_size.min(bundles.len().div_ceil(2));
+        let (mut removed, mut made_progress) = (vec![false; calls.len()], false);
+        for bundle_group in bundles.chunks(chunk_size.max(1)) {
+            if attempts == MAX_ATTEMPTS || evidence_budget.effort == 0 {
                 break;
             }
-            let mut without = gone.clone();
-            some.iter().flatten().for_each(|&i| without[i] = true);
-            let left = without_those::<S>(&calls, &without);
-            tries += 1;
-            if without == gone || left.len() == calls.len() {
+            let mut candidate_removed = removed.clone();
+            bundle_group.iter().flatten().for_each(|&i| candidate_removed[i] = true);
+            let remaining_calls = remove_calls::<S>(&calls, &candidate_removed);
+            attempts += 1;
+            if candidate_removed == removed || remaining_calls.len() == calls.len() {
                 continue;
             }
-            if let Some(still) = means.refute(specification, &left, TRY) {
-                (gone, stuck, smaller) = (without, still, true);
+            if let Some(new_stuck) =
+                evidence_budget.find_violation(specification, &remaining_calls, ATTEMPT_EFFORT_DIVISOR)
+            {
+                (removed, stuck, made_progress) = (candidate_removed, new_stuck, true);
             }
         }
-        calls = without_those::<S>(&calls, &gone);
-        if chunk == 1 && !smaller {
+        calls = remove_calls::<S>(&calls, &removed);
+        if chunk_size == 1 && !made_progress {
             break;
         }
-        chunk = if chunk == 1 { 1 } else { chunk / 2 };
+        chunk_size = if chunk_size == 1 { 1 } else { chunk_size / 2 };
     }
     (calls, stuck)
 }
 
-fn without_those<S: Specification>(calls: &Calls<S::Model>, gone: &[bool]) -> Decoded<S::Model> {
-    calls.iter().zip(gone).filter(|(_, gone)| !**gone).map(|(call, _)| call.clone()).collect()
+fn remove_calls<S: Specification>(calls: &Calls<S::Model>, removed: &[bool]) -> DecodedCalls<S::Model> {
+    calls.iter().zip(removed).filter(|(_, removed)| !**removed).map(|(call, _)| call.clone()).collect()
 }
 
 /// What can be left out, the oldest first; the bundles before the single reads that are in them.
-fn bundles<S: Specification>(specification: &S, calls: &Calls<S::Model>) -> Vec<Vec<usize>> {
+fn removal_candidates<S: Specification>(specification: &S, calls: &Calls<S::Model>) -> Vec<Vec<usize>> {
     let is_read = |call: &Call<_, _>| S::Model::is_read(&call.op, call.ret_value.as_ref());
-    let single = (0..calls.len()).filter(|&i| is_read(&calls[i])).map(|i| vec![i]);
+    let single_reads = (0..calls.len()).filter(|&i| is_read(&calls[i])).map(|i| vec![i]);
     let mut bundles = specification.bundles(calls);
-    bundles.extend(single);
+    bundles.extend(single_reads);
     crate::sort::by_key(&mut bundles, |bundle| (bundle.first().copied(), std::cmp::Reverse(bundle.len())));
     bundles
 }
 
-fn in_words<S: Specification>(specification: &S, calls: &Calls<S::Model>, stuck: &Stuck<S::Model>) -> Evidence {
+fn describe_violation<S: Specification>(
+    specification: &S,
+    calls: &Calls<S::Model>,
+    stuck: &DeadEnd<S::Model>,
+) -> Evidence {
     let culprit = &calls[stuck.culprit];
-    let say = |call: &Call<_, _>| specification.say(&call.op, call.ret_value.as_ref());
-    let observer = S::Model::is_read(&culprit.op, culprit.ret_value.as_ref());
-    if observer && calls.len() == 1 {
-        return never_written(culprit, &say(culprit), S::Model::is_read(&culprit.op, None));
+    let describe = |call: &Call<_, _>| specification.say(&call.op, call.ret_value.as_ref());
+    let culprit_is_read = S::Model::is_read(&culprit.op, culprit.ret_value.as_ref());
+    if culprit_is_read && calls.len() == 1 {
+        return never_written_evidence(culprit, &describe(culprit), S::Model::is_read(&culprit.op, None));
     }
     let mut legal: Vec<String> = stuck.states.iter().map(|state| state.legal(&culprit.op)).collect();
     legal.sort();
     legal.dedup();
-    let mut steps: Vec<String> = if calls.len() > LISTED {
+    let mut steps: Vec<String> = if calls.len() > MAX_LISTED_OPS {
         vec![format!("{} operations are involved, too many to list", calls.len())]
     } else {
-        calls.iter().map(|call| step(calls, call, &say(call))).collect()
+        calls.iter().map(|call| describe_step(calls, call, &describe(call))).collect()
     };
     steps.push(format!(
         "no order of these operations that respects real time explains #{}: {}",
         culprit.index,
-        say(culprit)
+        describe(culprit)
     ));
-    let anomaly = if observer { "stale-read" } else { "non-linearizable" };
+    let anomaly = if culprit_is_read { "stale-read" } else { "non-linearizable" };
     Evidence {
         anomaly: anomaly.to_owned(),
-        summary: format!("No order of the operations explains #{} ({})", culprit.index, say(culprit)),
+        summary: format!("No order of the operations explains #{} ({})", culprit.index, describe(culprit)),
         operations: calls.iter().map(|call| call.index).collect(),
         steps,
         culprit: Some(culprit.index),
@@ -182,8 +189,8 @@ fn in_words<S: Specification>(specification: &S, calls: &Calls<S::Model>, stuck:
 }
 
 /// A read that needs no other operation to be wrong: all that could have written what it shows came too late.
-fn never_written<Op, Ret>(read: &Call<Op, Ret>, said: &str, is_read: bool) -> Evidence {
-    let why = if is_read {
+fn never_written_evidence<Op, Ret>(read: &Call<Op, Ret>, description: &str, is_read: bool) -> Evidence {
+    let reason = if is_read {
         "returned a value that no operation had written yet"
     } else {
         "returned a value that no other operation had written yet; either it took effect despite its \
@@ -191,22 +198,27 @@ fn never_written<Op, Ret>(read: &Call<Op, Ret>, said: &str, is_read: bool) -> Ev
     };
     Evidence {
         anomaly: "never-written".to_owned(),
-        summary: format!("#{} ({said}) {why}", read.index),
+        summary: format!("#{} ({description}) {reason}", read.index),
         operations: vec![read.index],
-        steps: vec![format!("#{}: {said}, which {why}", read.index)],
+        steps: vec![format!("#{}: {description}, which {reason}", read.index)],
         culprit: Some(read.index),
         ..Evidence::default()
     }
 }
 
 /// One call, and which of the others it came after, leaving out those that others of these already came after.
-fn step<Op, Ret>(calls: &[Call<Op, Ret>], call: &Call<Op, Ret>, said: &str) -> String {
-    let before = || calls.iter().filter(|other| other.ret < call.call);
-    let last_began = before().map(|other| other.call).max().unwrap_or_default();
-    let last: Vec<String> =
-        before().filter(|other| other.ret >= last_began).map(|other| format!("#{}", other.index)).collect();
-    let when =
-        if last.is_empty() { String::new() } else { format!(", invoked after {} had returned", last.join(" and ")) };
-    let open = if call.is_pending() { ", and was still pending when the violation occurred" } else { "" };
-    format!("#{}: {said}{when}{open}", call.index)
+fn describe_step<Op, Ret>(calls: &[Call<Op, Ret>], call: &Call<Op, Ret>, description: &str) -> String {
+    let predecessors = || calls.iter().filter(|other| other.ret < call.call);
+    let latest_invocation = predecessors().map(|other| other.call).max().unwrap_or_default();
+    let direct_predecessors: Vec<String> = predecessors()
+        .filter(|other| other.ret >= latest_invocation)
+        .map(|other| format!("#{}", other.index))
+        .collect();
+    let order_suffix = if direct_predecessors.is_empty() {
+        String::new()
+    } else {
+        format!(", invoked after {} had returned", direct_predecessors.join(" and "))
+    };
+    let pending_suffix = if call.is_pending() { ", and was still pending when the violation occurred" } else { "" };
+    format!("#{}: {description}{order_suffix}{pending_suffix}", call.index)
 }

@@ -8,8 +8,8 @@
 
 use hashbrown::HashMap;
 
-use super::index::small;
-use super::seen::{Remembered, Seen, States};
+use super::index::to_u32;
+use super::seen::{InsertResult, States, VisitedSet};
 use crate::Cause;
 use crate::hash::BuildWordHasher;
 use crate::limits::Budget;
@@ -17,68 +17,68 @@ use crate::models::{Call, Calls, Model};
 
 /// What a search found.
 #[derive(Clone, Debug)]
-pub(crate) enum Answer<M> {
+pub(crate) enum SearchResult<M> {
     /// An order exists.
     Linearizable,
     /// No order exists.
-    Not(Stuck<M>),
+    NotLinearizable(DeadEnd<M>),
     /// A bound was reached.
     Unknown(Cause),
 }
 
 /// Where every order breaks down.
 #[derive(Clone, Debug)]
-pub(crate) struct Stuck<M> {
+pub(crate) struct DeadEnd<M> {
     /// Position of the first call whose return can't be explained.
     pub(crate) culprit: usize,
     /// States in which it could have taken effect, the first few.
     pub(crate) states: Vec<M>,
 }
 
-/// Looks for a legal order of `calls`, which are in the order of their invocations; pending calls for which `needless`
+/// Looks for a legal order of `calls`, which are in the order of their invocations; pending calls for which `skippable`
 /// is true are left out.
-pub(crate) fn search<M: Model>(initial: &M, calls: &Calls<M>, needless: &[bool], budget: &Budget) -> Answer<M> {
-    search_within(initial, calls, needless, budget, &mut u64::MAX.clone())
+pub(crate) fn search<M: Model>(initial: &M, calls: &Calls<M>, skippable: &[bool], budget: &Budget) -> SearchResult<M> {
+    search_with_effort_limit(initial, calls, skippable, budget, &mut u64::MAX.clone())
 }
 
 /// The same with a bound on the effort, which is the same on every machine, as time is not. What was spent is taken off it.
-pub(crate) fn search_within<M: Model>(
+pub(crate) fn search_with_effort_limit<M: Model>(
     initial: &M,
     calls: &Calls<M>,
-    needless: &[bool],
+    skippable: &[bool],
     budget: &Budget,
     effort: &mut u64,
-) -> Answer<M> {
-    let completed: Vec<u32> = positions(calls.len(), |i| !calls[i].is_pending());
-    let pending: Vec<u32> = positions(calls.len(), |i| calls[i].is_pending() && !needless[i]);
+) -> SearchResult<M> {
+    let completed: Vec<u32> = positions_where(calls.len(), |i| !calls[i].is_pending());
+    let pending: Vec<u32> = positions_where(calls.len(), |i| calls[i].is_pending() && !skippable[i]);
     let mut search = Search::new(initial, calls, completed, pending);
-    let answer = search.run(budget, *effort);
-    *effort = effort.saturating_sub(search.spent);
-    answer
+    let result = search.run(budget, *effort);
+    *effort = effort.saturating_sub(search.effort_spent);
+    result
 }
 
 /// Bytes that a search of so many calls takes before its first step, with the calls themselves.
-pub(crate) fn least_bytes<M: Model>(calls: usize) -> usize {
+pub(crate) fn min_memory_bytes<M: Model>(calls: usize) -> usize {
     // completed or pending with its twin, next, prev, and a stack that grows by doubling
-    let own = 4 * size_of::<u32>() + 3 * size_of::<Taken>();
-    calls * (size_of::<Call<M::Op, M::Ret>>() + own)
+    let overhead_per_call = 4 * size_of::<u32>() + 3 * size_of::<Frame>();
+    calls * (size_of::<Call<M::Op, M::Ret>>() + overhead_per_call)
 }
 
-fn positions(len: usize, keep: impl Fn(usize) -> bool) -> Vec<u32> {
-    (0..len).filter(|&i| keep(i)).map(small).collect()
+fn positions_where(len: usize, keep: impl Fn(usize) -> bool) -> Vec<u32> {
+    (0..len).filter(|&i| keep(i)).map(to_u32).collect()
 }
 
 const NONE: u32 = u32::MAX;
-const STATES_SHOWN: usize = 16;
+const MAX_REPORTED_STATES: usize = 16;
 /// What it takes to look up a configuration, beside looking at a call.
-const LOOKUP: u64 = 20;
+const LOOKUP_COST: u64 = 20;
 
 /// A call taken, and what it takes to put it back.
-struct Taken {
+struct Frame {
     /// Its place among the completed calls, or beyond them among the pending ones.
-    place: u32,
+    index: u32,
     state: u32,
-    high: u32,
+    high_water: u32,
     /// Taken as a read that fits: there is nothing else to try in its stead.
     forced: bool,
 }
@@ -88,132 +88,132 @@ struct Search<'c, M: Model> {
     completed: Vec<u32>,
     pending: Vec<u32>,
     /// For each pending call the youngest older one that is equal.
-    twin: Vec<u32>,
-    pending_taken: Vec<u32>,
+    prev_equal: Vec<u32>,
+    pending_linearized: Vec<u32>,
     /// A ring of the completed calls not taken yet; its anchor is one past the last.
     next: Vec<u32>,
     prev: Vec<u32>,
     states: States<M>,
-    seen: Seen,
-    stack: Vec<Taken>,
+    seen: VisitedSet,
+    stack: Vec<Frame>,
     state: u32,
     /// One more than the highest place taken.
-    high: u32,
+    high_water: u32,
     /// The least return of a call not taken: what is invoked later can't be next.
     horizon: u64,
     key: Vec<u32>,
-    furthest: u64,
-    stuck_in: Vec<u32>,
+    furthest_horizon: u64,
+    furthest_states: Vec<u32>,
     /// Calls looked at, and words of configurations and states written.
-    spent: u64,
-    look_at: u64,
+    effort_spent: u64,
+    next_time_check: u64,
 }
 
 impl<'c, M: Model> Search<'c, M> {
     fn new(initial: &M, calls: &'c Calls<M>, completed: Vec<u32>, pending: Vec<u32>) -> Search<'c, M> {
-        let anchor = small(completed.len());
-        let mut last: HashMap<&M::Op, u32, BuildWordHasher> = HashMap::default();
-        let twin = (0..small(pending.len()))
-            .map(|p| last.insert(&calls[pending[p as usize] as usize].op, p).unwrap_or(NONE))
+        let anchor = to_u32(completed.len());
+        let mut last_by_op: HashMap<&M::Op, u32, BuildWordHasher> = HashMap::default();
+        let prev_equal = (0..to_u32(pending.len()))
+            .map(|p| last_by_op.insert(&calls[pending[p as usize] as usize].op, p).unwrap_or(NONE))
             .collect();
         Search {
             calls,
-            twin,
-            pending_taken: vec![0; pending.len().div_ceil(32)],
+            prev_equal,
+            pending_linearized: vec![0; pending.len().div_ceil(32)],
             next: (1..=anchor).chain([0]).collect(),
             prev: [anchor].into_iter().chain(0..anchor).collect(),
             completed,
             pending,
             states: States::new(initial.clone()),
-            seen: Seen::beside(least_bytes::<M>(calls.len())),
+            seen: VisitedSet::with_overhead(min_memory_bytes::<M>(calls.len())),
             stack: Vec::new(),
             state: 0,
-            high: 0,
+            high_water: 0,
             horizon: 0,
             key: Vec::new(),
-            furthest: 0,
-            stuck_in: Vec::new(),
-            spent: calls.len() as u64,
-            look_at: 0,
+            furthest_horizon: 0,
+            furthest_states: Vec::new(),
+            effort_spent: calls.len() as u64,
+            next_time_check: 0,
         }
     }
 
     fn anchor(&self) -> u32 {
-        small(self.completed.len())
+        to_u32(self.completed.len())
     }
 
-    fn call(&self, place: u32) -> &'c Call<M::Op, M::Ret> {
-        let place = place as usize;
-        let at = if place < self.completed.len() {
-            self.completed[place]
+    fn call(&self, index: u32) -> &'c Call<M::Op, M::Ret> {
+        let index = index as usize;
+        let position = if index < self.completed.len() {
+            self.completed[index]
         } else {
-            self.pending[place - self.completed.len() - 1]
+            self.pending[index - self.completed.len() - 1]
         };
-        &self.calls[at as usize]
+        &self.calls[position as usize]
     }
 
-    fn run(&mut self, budget: &Budget, effort: u64) -> Answer<M> {
+    fn run(&mut self, budget: &Budget, effort: u64) -> SearchResult<M> {
         loop {
-            self.take_reads();
+            self.linearize_reads();
             if self.next[self.anchor() as usize] == self.anchor() {
-                return Answer::Linearizable;
+                return SearchResult::Linearizable;
             }
-            self.note_how_far();
+            self.record_progress();
             self.write_key();
             let mut after = match self.seen.insert(&self.key, &self.states, &budget.limits) {
-                Ok(Remembered::New) => Some(self.anchor()),
-                Ok(Remembered::Known) => None,
-                Err(cause) => return Answer::Unknown(cause),
+                Ok(InsertResult::New) => Some(self.anchor()),
+                Ok(InsertResult::AlreadyVisited) => None,
+                Err(cause) => return SearchResult::Unknown(cause),
             };
             loop {
-                if let Some(cause) = self.out_of(budget, effort) {
-                    return Answer::Unknown(cause);
+                if let Some(cause) = self.exceeded_limit(budget, effort) {
+                    return SearchResult::Unknown(cause);
                 }
                 if let Some(after) = after
                     && self.advance(after)
                 {
                     break;
                 }
-                match self.back() {
-                    Some(place) => after = Some(place),
-                    None => return self.stuck(),
+                match self.backtrack() {
+                    Some(index) => after = Some(index),
+                    None => return self.failure_result(),
                 }
             }
         }
     }
 
     /// The cause, once the time or the effort is over.
-    fn out_of(&mut self, budget: &Budget, effort: u64) -> Option<Cause> {
+    fn exceeded_limit(&mut self, budget: &Budget, effort: u64) -> Option<Cause> {
         /// Effort between two looks at the clock.
-        const LOOK: u64 = 10_000;
-        if self.spent > effort {
+        const TIME_CHECK_INTERVAL: u64 = 10_000;
+        if self.effort_spent > effort {
             return Some(Cause::States(budget.limits.states));
         }
-        if self.spent < self.look_at {
+        if self.effort_spent < self.next_time_check {
             return None;
         }
-        self.look_at = self.spent + LOOK;
+        self.next_time_check = self.effort_spent + TIME_CHECK_INTERVAL;
         budget.out_of_time()
     }
 
     /// Takes every read that fits; sets the horizon.
-    fn take_reads(&mut self) {
+    fn linearize_reads(&mut self) {
         self.horizon = u64::MAX;
-        let mut place = self.next[self.anchor() as usize];
-        while place != self.anchor() {
-            let call = self.call(place);
+        let mut index = self.next[self.anchor() as usize];
+        while index != self.anchor() {
+            let call = self.call(index);
             if call.call > self.horizon {
                 break;
             }
-            self.spent += 1;
-            let next = self.next[place as usize];
+            self.effort_spent += 1;
+            let next = self.next[index as usize];
             let ret = call.ret_value.as_ref();
             if M::is_read(&call.op, ret) && self.states.get(self.state).step(&call.op, ret).is_some() {
-                self.take(place, self.state, true);
+                self.linearize(index, self.state, true);
             } else {
                 self.horizon = self.horizon.min(call.ret);
             }
-            place = next;
+            index = next;
         }
     }
 
@@ -221,129 +221,132 @@ impl<'c, M: Model> Search<'c, M> {
     fn advance(&mut self, after: u32) -> bool {
         let anchor = self.anchor();
         if after <= anchor {
-            let mut place = self.next[after as usize];
-            while place != anchor && self.call(place).call <= self.horizon {
-                let call = self.call(place);
+            let mut index = self.next[after as usize];
+            while index != anchor && self.call(index).call <= self.horizon {
+                let call = self.call(index);
                 let ret = call.ret_value.as_ref();
-                self.spent += 1;
+                self.effort_spent += 1;
                 if !M::is_read(&call.op, ret)
                     && let Some(state) = self.states.get(self.state).step(&call.op, ret)
                 {
-                    let state = self.number(state);
-                    self.take(place, state, false);
+                    let state = self.intern_state(state);
+                    self.linearize(index, state, false);
                     return true;
                 }
-                place = self.next[place as usize];
+                index = self.next[index as usize];
             }
         }
-        let first = after.saturating_sub(anchor);
-        for p in first..small(self.pending.len()) {
+        let first_pending = after.saturating_sub(anchor);
+        for p in first_pending..to_u32(self.pending.len()) {
             let call = self.call(anchor + 1 + p);
             if call.call > self.horizon {
                 break;
             }
-            self.spent += 1;
-            let twin = self.twin[p as usize];
-            if self.is_taken(p) || (twin != NONE && !self.is_taken(twin)) {
+            self.effort_spent += 1;
+            let prev_equal = self.prev_equal[p as usize];
+            if self.is_pending_linearized(p) || (prev_equal != NONE && !self.is_pending_linearized(prev_equal)) {
                 continue;
             }
             let Some(state) = self.states.get(self.state).step(&call.op, None) else { continue };
-            let state = self.number(state);
+            let state = self.intern_state(state);
             if state != self.state {
-                self.take(anchor + 1 + p, state, false);
+                self.linearize(anchor + 1 + p, state, false);
                 return true;
             }
         }
         false
     }
 
-    fn number(&mut self, state: M) -> u32 {
+    fn intern_state(&mut self, state: M) -> u32 {
         let bytes = state.size_bytes();
-        self.spent += bytes as u64 / 8;
-        self.states.number(state, bytes)
+        self.effort_spent += bytes as u64 / 8;
+        self.states.intern(state, bytes)
     }
 
-    fn is_taken(&self, pending: u32) -> bool {
-        self.pending_taken[pending as usize / 32] >> (pending % 32) & 1 == 1
+    fn is_pending_linearized(&self, pending: u32) -> bool {
+        self.pending_linearized[pending as usize / 32] >> (pending % 32) & 1 == 1
     }
 
-    fn take(&mut self, place: u32, state: u32, forced: bool) {
-        self.stack.push(Taken { place, state: self.state, high: self.high, forced });
+    fn linearize(&mut self, index: u32, state: u32, forced: bool) {
+        self.stack.push(Frame { index, state: self.state, high_water: self.high_water, forced });
         self.state = state;
-        if place > self.anchor() {
-            self.flip(place);
+        if index > self.anchor() {
+            self.toggle_pending(index);
             return;
         }
-        self.high = self.high.max(place + 1);
-        let (prev, next) = (self.prev[place as usize], self.next[place as usize]);
+        self.high_water = self.high_water.max(index + 1);
+        let (prev, next) = (self.prev[index as usize], self.next[index as usize]);
         self.next[prev as usize] = next;
         self.prev[next as usize] = prev;
     }
 
-    fn flip(&mut self, place: u32) {
-        let pending = place - self.anchor() - 1;
-        self.pending_taken[pending as usize / 32] ^= 1 << (pending % 32);
+    fn toggle_pending(&mut self, index: u32) {
+        let pending = index - self.anchor() - 1;
+        self.pending_linearized[pending as usize / 32] ^= 1 << (pending % 32);
     }
 
     /// Puts back the last call that had alternatives, and the reads after it; gives its place.
-    fn back(&mut self) -> Option<u32> {
+    fn backtrack(&mut self) -> Option<u32> {
         loop {
-            let Taken { place, state, high, forced } = self.stack.pop()?;
-            (self.state, self.high) = (state, high);
-            if place > self.anchor() {
-                self.flip(place);
+            let Frame { index, state, high_water, forced } = self.stack.pop()?;
+            (self.state, self.high_water) = (state, high_water);
+            if index > self.anchor() {
+                self.toggle_pending(index);
             } else {
-                let (prev, next) = (self.prev[place as usize], self.next[place as usize]);
-                self.next[prev as usize] = place;
-                self.prev[next as usize] = place;
+                let (prev, next) = (self.prev[index as usize], self.next[index as usize]);
+                self.next[prev as usize] = index;
+                self.prev[next as usize] = index;
             }
             if !forced {
                 self.set_horizon();
-                return Some(place);
+                return Some(index);
             }
         }
     }
 
     fn set_horizon(&mut self) {
         self.horizon = u64::MAX;
-        let mut place = self.next[self.anchor() as usize];
-        while place != self.anchor() && self.call(place).call <= self.horizon {
-            self.spent += 1;
-            self.horizon = self.horizon.min(self.call(place).ret);
-            place = self.next[place as usize];
+        let mut index = self.next[self.anchor() as usize];
+        while index != self.anchor() && self.call(index).call <= self.horizon {
+            self.effort_spent += 1;
+            self.horizon = self.horizon.min(self.call(index).ret);
+            index = self.next[index as usize];
         }
     }
 
     fn write_key(&mut self) {
         self.key.clear();
-        self.key.extend([self.state, self.high]);
-        let mut place = self.next[self.anchor() as usize];
-        while place < self.high {
-            self.key.push(self.high - place);
-            place = self.next[place as usize];
+        self.key.extend([self.state, self.high_water]);
+        let mut index = self.next[self.anchor() as usize];
+        while index < self.high_water {
+            self.key.push(self.high_water - index);
+            index = self.next[index as usize];
         }
         // no distance is zero, so that the words after it can't be taken for distances
         self.key.push(0);
-        self.key.extend_from_slice(&self.pending_taken);
-        self.spent += LOOKUP + self.key.len() as u64;
+        self.key.extend_from_slice(&self.pending_linearized);
+        self.effort_spent += LOOKUP_COST + self.key.len() as u64;
     }
 
-    fn note_how_far(&mut self) {
-        if self.horizon > self.furthest {
-            self.furthest = self.horizon;
-            self.stuck_in.clear();
+    fn record_progress(&mut self) {
+        if self.horizon > self.furthest_horizon {
+            self.furthest_horizon = self.horizon;
+            self.furthest_states.clear();
         }
-        if self.horizon == self.furthest && self.stuck_in.len() < STATES_SHOWN && !self.stuck_in.contains(&self.state) {
-            self.stuck_in.push(self.state);
+        if self.horizon == self.furthest_horizon
+            && self.furthest_states.len() < MAX_REPORTED_STATES
+            && !self.furthest_states.contains(&self.state)
+        {
+            self.furthest_states.push(self.state);
         }
     }
 
-    fn stuck(&self) -> Answer<M> {
-        let culprit = self.completed.iter().find(|&&i| self.calls[i as usize].ret == self.furthest);
+    fn failure_result(&self) -> SearchResult<M> {
+        let culprit = self.completed.iter().find(|&&i| self.calls[i as usize].ret == self.furthest_horizon);
         let culprit = *culprit.expect("the horizon is the return of a completed call") as usize;
-        Answer::Not(Stuck {
+        SearchResult::NotLinearizable(DeadEnd {
             culprit,
-            states: self.stuck_in.iter().map(|&state| self.states.get(state).clone()).collect(),
+            states: self.furthest_states.iter().map(|&state| self.states.get(state).clone()).collect(),
         })
     }
 }

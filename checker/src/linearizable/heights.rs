@@ -9,8 +9,8 @@ pub(crate) const LOW: i32 = i32::MIN / 2;
 /// Of a node: the greatest height below it, and by how much everything below it was raised since.
 #[derive(Clone, Copy)]
 struct Node {
-    top: i32,
-    raised: i32,
+    max_height: i32,
+    lazy_add: i32,
 }
 
 /// The heights.
@@ -21,51 +21,57 @@ pub(crate) struct Heights {
 
 impl Heights {
     /// So many places of one height.
-    pub(crate) fn level(places: usize, height: i32) -> Heights {
-        let node = Node { top: height, raised: 0 };
-        Heights { nodes: vec![node; 2 * places.next_power_of_two()] }
+    pub(crate) fn filled(len: usize, height: i32) -> Heights {
+        let node = Node { max_height: height, lazy_add: 0 };
+        Heights { nodes: vec![node; 2 * len.next_power_of_two()] }
     }
 
-    fn all(&self) -> Range<usize> {
+    fn full_range(&self) -> Range<usize> {
         0..self.nodes.len() / 2
     }
 
     /// Raises the places of a range.
-    pub(crate) fn raise(&mut self, places: Range<usize>, by: i32) {
-        self.raise_below(1, self.all(), &places, by);
+    pub(crate) fn raise(&mut self, range: Range<usize>, delta: i32) {
+        self.raise_subtree(1, self.full_range(), &range, delta);
     }
 
-    fn raise_below(&mut self, node: usize, below: Range<usize>, places: &Range<usize>, by: i32) {
-        if below.end <= places.start || places.end <= below.start {
+    fn raise_subtree(&mut self, node: usize, node_range: Range<usize>, range: &Range<usize>, delta: i32) {
+        if node_range.end <= range.start || range.end <= node_range.start {
             return;
         }
-        if places.start <= below.start && below.end <= places.end {
-            self.nodes[node].top += by;
-            self.nodes[node].raised += by;
+        if range.start <= node_range.start && node_range.end <= range.end {
+            self.nodes[node].max_height += delta;
+            self.nodes[node].lazy_add += delta;
             return;
         }
-        let middle = below.start.midpoint(below.end);
-        self.raise_below(2 * node, below.start..middle, places, by);
-        self.raise_below(2 * node + 1, middle..below.end, places, by);
-        let children = self.nodes[2 * node].top.max(self.nodes[2 * node + 1].top);
-        self.nodes[node].top = children + self.nodes[node].raised;
+        let middle = node_range.start.midpoint(node_range.end);
+        self.raise_subtree(2 * node, node_range.start..middle, range, delta);
+        self.raise_subtree(2 * node + 1, middle..node_range.end, range, delta);
+        let children_max = self.nodes[2 * node].max_height.max(self.nodes[2 * node + 1].max_height);
+        self.nodes[node].max_height = children_max + self.nodes[node].lazy_add;
     }
 
     /// The first place of a range that is at least so high.
-    pub(crate) fn find(&self, places: &Range<usize>, least: i32) -> Option<usize> {
-        self.find_below(1, self.all(), places, least)
+    pub(crate) fn find(&self, range: &Range<usize>, min_height: i32) -> Option<usize> {
+        self.find_in_subtree(1, self.full_range(), range, min_height)
     }
 
-    fn find_below(&self, node: usize, below: Range<usize>, places: &Range<usize>, least: i32) -> Option<usize> {
-        let Node { top, raised } = self.nodes[node];
-        if below.end <= places.start || places.end <= below.start || top < least {
+    fn find_in_subtree(
+        &self,
+        node: usize,
+        node_range: Range<usize>,
+        range: &Range<usize>,
+        min_height: i32,
+    ) -> Option<usize> {
+        let Node { max_height: top, lazy_add: raised } = self.nodes[node];
+        if node_range.end <= range.start || range.end <= node_range.start || top < min_height {
             return None;
         }
-        if below.len() == 1 {
-            return Some(below.start);
+        if node_range.len() == 1 {
+            return Some(node_range.start);
         }
-        let (middle, least) = (below.start.midpoint(below.end), least - raised);
-        let first = self.find_below(2 * node, below.start..middle, places, least);
-        first.or_else(|| self.find_below(2 * node + 1, middle..below.end, places, least))
+        let (middle, min_height) = (node_range.start.midpoint(node_range.end), min_height - raised);
+        let left_match = self.find_in_subtree(2 * node, node_range.start..middle, range, min_height);
+        left_match.or_else(|| self.find_in_subtree(2 * node + 1, middle..node_range.end, range, min_height))
     }
 }

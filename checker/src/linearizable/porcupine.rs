@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use porcupine_rs as porcupine;
 
-use super::split::Part;
-use super::{DISAGREEMENT, Judged, Linearizable, call, evidence};
+use super::split::ObjectHistory;
+use super::{DISAGREEMENT, Linearizable, ObjectResult, call, evidence};
 use crate::history::Events;
 use crate::limits::Budget;
 use crate::models::{Call, Calls, Model, Specification, Undecodable};
@@ -59,7 +59,7 @@ impl<M: Model + 'static> porcupine::Model for Adapter<M> {
 
 /// Whether `calls` are linearizable as porcupine-rs sees it, within `time`. A pending call becomes one that returns after
 /// everything; one that never took effect comes last there, where nobody sees it.
-pub(crate) fn opinion<M: Model + 'static>(initial: &M, calls: &Calls<M>, time: Duration) -> Result<bool, Cause> {
+pub(crate) fn run_porcupine<M: Model + 'static>(initial: &M, calls: &Calls<M>, time: Duration) -> Result<bool, Cause> {
     let end =
         calls.iter().flat_map(|call| [call.call, if call.is_pending() { 0 } else { call.ret }]).max().unwrap_or(0);
     let begin = porcupine::Operation {
@@ -70,21 +70,22 @@ pub(crate) fn opinion<M: Model + 'static>(initial: &M, calls: &Calls<M>, time: D
         metadata: None,
     };
     // of equal times a call comes before a return: twice the time, and returns one later
-    let at = |time: u64, late: i64| i64::try_from(time).unwrap_or(i64::MAX / 4).min(i64::MAX / 4) * 2 + late;
-    let others = calls.iter().filter(|call| !(call.is_pending() && M::is_read(&call.op, None))).map(|call| {
+    let scaled_time =
+        |time: u64, offset: i64| i64::try_from(time).unwrap_or(i64::MAX / 4).min(i64::MAX / 4) * 2 + offset;
+    let call_operations = calls.iter().filter(|call| !(call.is_pending() && M::is_read(&call.op, None))).map(|call| {
         let ret = if call.is_pending() { end + 1 } else { call.ret };
         porcupine::Operation {
             client_id: Some(u32::try_from(call.process).unwrap_or(u32::MAX)),
-            call_time: at(call.call, 0),
-            return_time: at(ret, 1),
+            call_time: scaled_time(call.call, 0),
+            return_time: scaled_time(ret, 1),
             op: Input::Call(Arc::new(call.clone())),
             metadata: None,
         }
     });
-    let operations: Vec<porcupine::Operation<Adapter<M>>> = std::iter::once(begin).chain(others).collect();
-    let (tell, answers) = mpsc::channel();
-    std::thread::spawn(move || tell.send(porcupine::check_operations(&operations)));
-    match answers.recv_timeout(time) {
+    let operations: Vec<porcupine::Operation<Adapter<M>>> = std::iter::once(begin).chain(call_operations).collect();
+    let (sender, receiver) = mpsc::channel();
+    std::thread::spawn(move || sender.send(porcupine::check_operations(&operations)));
+    match receiver.recv_timeout(time) {
         Ok(linearizable) => Ok(linearizable),
         Err(mpsc::RecvTimeoutError::Timeout) => Err(Cause::Time(time)),
         Err(mpsc::RecvTimeoutError::Disconnected) => Err(Cause::Undecided("porcupine-rs panicked".to_owned())),
@@ -93,24 +94,28 @@ pub(crate) fn opinion<M: Model + 'static>(initial: &M, calls: &Calls<M>, time: D
 
 impl<S: Specification<Model: 'static>> Linearizable<S> {
     /// The verdict of porcupine-rs on one object.
-    pub(super) fn porcupine<E: Events>(&self, part: &Part<'_, E>, budget: &Budget) -> Result<Judged, Undecodable> {
-        let calls = call::calls(&self.specification, part)?;
-        let tested = self.tested(&calls);
-        let verdict = match opinion(&self.specification.initial(), &calls, budget.left()) {
+    pub(super) fn check_with_porcupine<E: Events>(
+        &self,
+        part: &ObjectHistory<'_, E>,
+        budget: &Budget,
+    ) -> Result<ObjectResult, Undecodable> {
+        let calls = call::decode_calls(&self.specification, part)?;
+        let tested = self.is_nonvacuous(&calls);
+        let verdict = match run_porcupine(&self.specification.initial(), &calls, budget.time_left()) {
             Ok(true) => Verdict::VALID,
             Err(cause) => Verdict::Unknown(cause),
             Ok(false) => {
-                let mut means = evidence::Means::of(budget);
-                let explained = evidence::explain(&self.specification, &calls, &mut means);
-                Verdict::Invalid(vec![explained.unwrap_or_else(|| unexplained(&calls, calls.len() - 1))])
+                let mut evidence_budget = evidence::EvidenceBudget::for_object(budget);
+                let explanation = evidence::explain(&self.specification, &calls, &mut evidence_budget);
+                Verdict::Invalid(vec![explanation.unwrap_or_else(|| unminimized_evidence(&calls, calls.len() - 1))])
             }
         };
-        Ok(Judged { verdict, tested })
+        Ok(ObjectResult { verdict, tested })
     }
 }
 
 /// All calls up to one, where there were too many to minimise.
-fn unexplained<Op, Ret>(calls: &[Call<Op, Ret>], culprit: usize) -> Evidence {
+fn unminimized_evidence<Op, Ret>(calls: &[Call<Op, Ret>], culprit: usize) -> Evidence {
     let end = calls[culprit].ret;
     let index = calls[culprit].index;
     Evidence {
@@ -123,17 +128,20 @@ fn unexplained<Op, Ret>(calls: &[Call<Op, Ret>], culprit: usize) -> Evidence {
 }
 
 /// What two engines say together. One that does not know leaves it to the other.
-pub(super) fn agreed(own: &Judged, other: &Judged) -> Judged {
-    let verdict = match (&own.verdict, &other.verdict) {
+pub(super) fn combine_results(netsplit_result: &ObjectResult, porcupine_result: &ObjectResult) -> ObjectResult {
+    let verdict = match (&netsplit_result.verdict, &porcupine_result.verdict) {
         (Verdict::Unknown(_), known) | (known, Verdict::Unknown(_)) => known.clone(),
-        (own, other) if own.is_invalid() == other.is_invalid() => own.clone(),
-        (own, _) => {
-            let words = |invalid: bool| if invalid { "invalid" } else { "valid" };
-            let (ours, theirs) = (words(own.is_invalid()), words(!own.is_invalid()));
+        (netsplit_result, porcupine_result) if netsplit_result.is_invalid() == porcupine_result.is_invalid() => {
+            netsplit_result.clone()
+        }
+        (netsplit_result, _) => {
+            let verdict_name = |invalid: bool| if invalid { "invalid" } else { "valid" };
+            let (ours, theirs) =
+                (verdict_name(netsplit_result.is_invalid()), verdict_name(!netsplit_result.is_invalid()));
             Verdict::Unknown(Cause::Undecided(format!(
                 "{DISAGREEMENT}: netsplit's engine reports {ours}, but porcupine-rs reports {theirs}"
             )))
         }
     };
-    Judged { verdict, tested: own.tested }
+    ObjectResult { verdict, tested: netsplit_result.tested }
 }

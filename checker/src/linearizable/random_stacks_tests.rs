@@ -2,7 +2,7 @@
 //! every one popped, so that only the order or an answer that the stack was empty can be wrong.
 
 use super::random_models_tests::brute_force;
-use super::{Decided, unique_stack};
+use super::{Decision, unique_stack};
 use crate::Value;
 use crate::history::random::{self, SplitMix};
 use crate::models::Specification;
@@ -12,56 +12,62 @@ use crate::models::{Call, PENDING};
 type StackCall = Call<StackOp, StackRet>;
 
 /// Up to five values at few times, each pushed and popped somewhere; and up to two pops that found nothing.
-fn calls(random: &mut SplitMix) -> Vec<StackCall> {
-    let (times, longest) = (2 + random.below(20), 1 + random.below(8));
+fn generate_calls(rng: &mut SplitMix) -> Vec<StackCall> {
+    let (time_range, max_duration) = (2 + rng.below(20), 1 + rng.below(8));
     let mut calls = Vec::new();
-    let mut add = |from: u64, length: u64, op: StackOp, answer: Option<StackRet>| {
-        let ret = if answer.is_some() { from + length } else { PENDING };
-        calls.push(Call { index: 0, process: 0, call: from, ret, op, ret_value: answer });
+    let mut add = |start: u64, length: u64, op: StackOp, response: Option<StackRet>| {
+        let ret = if response.is_some() { start + length } else { PENDING };
+        calls.push(Call { index: 0, process: 0, call: start, ret, op, ret_value: response });
     };
-    let missing = random.below(2) == 0;
-    for value in (0..2 + random.below(4)).map(|value| Value::Int(value.cast_signed())) {
-        let [one, other] = [random.below(times), random.below(times)];
-        let lost = |random: &mut SplitMix| missing && random.below(8) == 0;
-        let pushed = (!lost(random)).then_some(StackRet::Done);
-        add(one.min(other), random.below(longest), StackOp::Push(value.clone()), pushed);
-        let popped = (!lost(random)).then_some(StackRet::Value(value));
-        if popped.is_some() || random.below(4) == 0 {
-            add(one.max(other), random.below(longest), StackOp::Pop, popped);
+    let lose_responses = rng.below(2) == 0;
+    for value in (0..2 + rng.below(4)).map(|value| Value::Int(value.cast_signed())) {
+        let [time_a, time_b] = [rng.below(time_range), rng.below(time_range)];
+        let is_response_lost = |rng: &mut SplitMix| lose_responses && rng.below(8) == 0;
+        let push_response = (!is_response_lost(rng)).then_some(StackRet::Done);
+        add(time_a.min(time_b), rng.below(max_duration), StackOp::Push(value.clone()), push_response);
+        let pop_response = (!is_response_lost(rng)).then_some(StackRet::Value(value));
+        if pop_response.is_some() || rng.below(4) == 0 {
+            add(time_a.max(time_b), rng.below(max_duration), StackOp::Pop, pop_response);
         }
     }
-    for _ in 0..random.below(3) {
-        add(random.below(times), random.below(longest), StackOp::Pop, Some(StackRet::Empty));
+    for _ in 0..rng.below(3) {
+        add(rng.below(time_range), rng.below(max_duration), StackOp::Pop, Some(StackRet::Empty));
     }
     calls.sort_by_key(|call| call.call);
     calls
 }
 
 #[test]
-fn stacks_of_values_that_are_all_popped() {
+fn the_stack_engine_agrees_with_brute_force() {
     let initial: Stack = StackSpec.initial();
-    let (mut legal, mut crossed, mut rings, mut not_empty, mut left) = (0, 0, 0, 0, 0);
-    for seed in 0..random::histories() {
-        let calls = calls(&mut SplitMix(seed));
-        let truth = brute_force(&initial, &calls, 0);
+    let (mut legal, mut out_of_order, mut long_cycles, mut not_empty, mut undecided) = (0, 0, 0, 0, 0);
+    for seed in 0..random::history_count() {
+        let calls = generate_calls(&mut SplitMix(seed));
+        let is_valid = brute_force(&initial, &calls, 0);
         match unique_stack::decide(&calls) {
-            Some(Decided::Linearizable) => assert!(truth, "seed {seed}: {calls:#?}"),
-            Some(Decided::Not { why, calls: few }) => {
-                let few: Vec<StackCall> = few.iter().map(|&at| calls[at].clone()).collect();
-                assert!(!truth && !brute_force(&initial, &few, 0), "seed {seed}: {few:#?} of {calls:#?}");
-                crossed += u64::from(why == "out-of-order");
-                rings += u64::from(why == "out-of-order" && few.len() > 4);
+            Some(Decision::Linearizable) => assert!(is_valid, "seed {seed}: {calls:#?}"),
+            Some(Decision::Not { why, calls: counterexample }) => {
+                let counterexample: Vec<StackCall> = counterexample.iter().map(|&index| calls[index].clone()).collect();
+                assert!(
+                    !is_valid && !brute_force(&initial, &counterexample, 0),
+                    "seed {seed}: {counterexample:#?} of {calls:#?}"
+                );
+                out_of_order += u64::from(why == "out-of-order");
+                long_cycles += u64::from(why == "out-of-order" && counterexample.len() > 4);
                 not_empty += u64::from(why == "not-empty");
             }
-            None => left += 1,
+            None => undecided += 1,
         }
-        legal += u64::from(truth);
+        legal += u64::from(is_valid);
     }
     println!(
-        "{legal} legal, {crossed} crossed ({rings} with more than two values), {not_empty} not empty, {left} \
+        "{legal} legal, {out_of_order} crossed ({long_cycles} with more than two values), {not_empty} not empty, {undecided} \
          undecided"
     );
-    let few = random::histories() / 200;
-    assert!(random::histories() < 20_000 || [legal, crossed, rings, not_empty].iter().all(|&found| found >= few));
-    assert!(left < random::histories() / 4);
+    let counterexample = random::history_count() / 200;
+    assert!(
+        random::history_count() < 20_000
+            || [legal, out_of_order, long_cycles, not_empty].iter().all(|&count| count >= counterexample)
+    );
+    assert!(undecided < random::history_count() / 4);
 }

@@ -3,8 +3,8 @@
 
 use std::time::Duration;
 
-use super::general::{self, Answer};
-use super::near_linear::{self, NO_RETURN, NONE, Step, Zones};
+use super::general::{self, SearchResult};
+use super::near_linear::{self, NO_RETURN, NONE, Step, ZoneResult};
 #[cfg(feature = "porcupine")]
 use super::porcupine;
 use crate::Value;
@@ -18,32 +18,35 @@ type RegisterCall = Call<RegisterOp, RegisterRet>;
 
 /// Up to seven calls at up to ten times. Half of the histories write every value once.
 fn random_calls(seed: u64) -> (Vec<RegisterCall>, bool) {
-    let mut random = SplitMix(seed);
-    let unique = random.below(2) == 0;
-    let times = 3 + random.below(12);
-    let values = 1 + i64::try_from(random.below(4)).unwrap();
-    let with_cas = random.below(2) == 0;
-    let mut fresh = 0;
-    let mut calls: Vec<RegisterCall> = (0..=random.below(7))
+    let mut rng = SplitMix(seed);
+    let unique = rng.below(2) == 0;
+    let time_range = 3 + rng.below(12);
+    let max_value = 1 + i64::try_from(rng.below(4)).unwrap();
+    let with_cas = rng.below(2) == 0;
+    let mut last_unique_value = 0;
+    let mut calls: Vec<RegisterCall> = (0..=rng.below(7))
         .map(|process| {
-            let call = 1 + random.below(times);
-            let shown =
-                |random: &mut SplitMix| Value::Int(random.below(u64::try_from(values).unwrap() + 1).cast_signed());
-            let written = if unique {
-                fresh += 1;
-                Value::Int(fresh)
+            let call = 1 + rng.below(time_range);
+            let random_value =
+                |rng: &mut SplitMix| Value::Int(rng.below(u64::try_from(max_value).unwrap() + 1).cast_signed());
+            let written_value = if unique {
+                last_unique_value += 1;
+                Value::Int(last_unique_value)
             } else {
-                shown(&mut random)
+                random_value(&mut rng)
             };
-            let kind = random.below(if with_cas { 8 } else { 5 });
+            let kind = rng.below(if with_cas { 8 } else { 5 });
             let (op, ret_value) = match kind {
-                0..3 => (RegisterOp::Read, RegisterRet::Value(shown(&mut random))),
-                3..5 => (RegisterOp::Write(written), RegisterRet::Done),
-                5 => (RegisterOp::Cas(shown(&mut random), written), RegisterRet::Refused(shown(&mut random))),
-                _ => (RegisterOp::Cas(shown(&mut random), written), RegisterRet::Done),
+                0..3 => (RegisterOp::Read, RegisterRet::Value(random_value(&mut rng))),
+                3..5 => (RegisterOp::Write(written_value), RegisterRet::Done),
+                5 => (
+                    RegisterOp::Cas(random_value(&mut rng), written_value),
+                    RegisterRet::Refused(random_value(&mut rng)),
+                ),
+                _ => (RegisterOp::Cas(random_value(&mut rng), written_value), RegisterRet::Done),
             };
-            let pending = random.below(5) == 0 && op != RegisterOp::Read;
-            let ret = if pending { PENDING } else { call + random.below(times) };
+            let pending = rng.below(5) == 0 && op != RegisterOp::Read;
+            let ret = if pending { PENDING } else { call + rng.below(time_range) };
             let ret_value = (!pending).then_some(ret_value);
             Call { index: 0, process, call, ret, op, ret_value }
         })
@@ -56,53 +59,56 @@ fn random_calls(seed: u64) -> (Vec<RegisterCall>, bool) {
 }
 
 /// Tries every order.
-fn brute_force(state: &Register, calls: &[RegisterCall], taken: u32) -> bool {
-    let open = |i: usize| taken >> i & 1 == 0;
-    let undone = |i: &usize| open(*i) && !calls[*i].is_pending();
-    let Some(horizon) = (0..calls.len()).filter(undone).map(|i| calls[i].ret).min() else { return true };
-    (0..calls.len()).filter(|&i| open(i) && calls[i].call <= horizon).any(|i| {
+fn brute_force(state: &Register, calls: &[RegisterCall], linearized: u32) -> bool {
+    let is_remaining = |i: usize| linearized >> i & 1 == 0;
+    let is_required = |i: &usize| is_remaining(*i) && !calls[*i].is_pending();
+    let Some(horizon) = (0..calls.len()).filter(is_required).map(|i| calls[i].ret).min() else { return true };
+    (0..calls.len()).filter(|&i| is_remaining(i) && calls[i].call <= horizon).any(|i| {
         let next = state.step(&calls[i].op, calls[i].ret_value.as_ref());
-        next.is_some_and(|next| brute_force(&next, calls, taken | 1 << i))
+        next.is_some_and(|next| brute_force(&next, calls, linearized | 1 << i))
     })
 }
 
-fn near_linear(spec: &RegisterSpec, calls: &[RegisterCall]) -> Option<bool> {
-    let number = |value: &Value| u32::try_from(value.as_int().unwrap()).unwrap();
+fn check_with_zones(spec: &RegisterSpec, calls: &[RegisterCall]) -> Option<bool> {
+    let value_id = |value: &Value| u32::try_from(value.as_int().unwrap()).unwrap();
     let step = |call: &RegisterCall| {
-        let asked = spec.register_step(&call.op, call.ret_value.as_ref())?;
-        let [from, to] = [asked.from, asked.to].map(|value| value.map_or(NONE, number));
+        let access = spec.register_step(&call.op, call.ret_value.as_ref())?;
+        let [from, to] = [access.from, access.to].map(|value| value.map_or(NONE, value_id));
         let time = |time: u64| u32::try_from(time).unwrap_or(NO_RETURN);
         Some(Step { call: time(call.call), ret: time(call.ret), from, to })
     };
     let steps: Vec<Step> = calls.iter().map(step).collect::<Option<_>>()?;
     match near_linear::decide(&steps, 10) {
-        Zones::Linearizable => Some(true),
-        Zones::Not(..) => Some(false),
-        Zones::NotUnique => None,
+        ZoneResult::Linearizable => Some(true),
+        ZoneResult::NotLinearizable(..) => Some(false),
+        ZoneResult::NotUnique => None,
     }
 }
 
 #[test]
 fn all_engines_agree_with_brute_force() {
-    let histories = random::histories();
+    let histories = random::history_count();
     let spec = RegisterSpec::new(Value::Int(0));
     let initial = Register(Value::Int(0));
     let budget = Budget::start(Limits { time: Duration::MAX, ..Limits::default() });
-    let (mut legal, mut illegal, mut near) = (0_u64, 0_u64, [0_u64; 2]);
+    let (mut legal, mut illegal, mut near_linear_counts) = (0_u64, 0_u64, [0_u64; 2]);
     for seed in 0..histories {
         let (calls, unique) = random_calls(seed);
-        let truth = brute_force(&initial, &calls, 0);
-        *if truth { &mut legal } else { &mut illegal } += 1;
-        let needless = spec.needless(&calls);
-        let general = match general::search(&initial, &calls, &needless, &budget) {
-            Answer::Linearizable => true,
-            Answer::Not(_) => false,
-            Answer::Unknown(cause) => panic!("seed {seed}: {cause}"),
+        let is_valid = brute_force(&initial, &calls, 0);
+        *if is_valid { &mut legal } else { &mut illegal } += 1;
+        let skippable = spec.needless(&calls);
+        let general = match general::search(&initial, &calls, &skippable, &budget) {
+            SearchResult::Linearizable => true,
+            SearchResult::NotLinearizable(_) => false,
+            SearchResult::Unknown(cause) => panic!("seed {seed}: {cause}"),
         };
-        assert_eq!(general, truth, "general engine, seed {seed}: {calls:#?}");
-        let zones = near_linear(&spec, &calls);
-        assert!(zones.is_none_or(|zones| zones == truth), "near-linear engine, seed {seed}, not {truth}: {calls:#?}");
-        near[usize::from(truth)] += u64::from(zones.is_some());
+        assert_eq!(general, is_valid, "general engine, seed {seed}: {calls:#?}");
+        let zones = check_with_zones(&spec, &calls);
+        assert!(
+            zones.is_none_or(|zones| zones == is_valid),
+            "near-linear engine, seed {seed}, not {is_valid}: {calls:#?}"
+        );
+        near_linear_counts[usize::from(is_valid)] += u64::from(zones.is_some());
         assert!(
             zones.is_some()
                 || !unique
@@ -111,10 +117,12 @@ fn all_engines_agree_with_brute_force() {
         // a thread for each opinion: as many as a test can afford
         #[cfg(feature = "porcupine")]
         if seed % 16 == 0 {
-            let second = porcupine::opinion(&initial, &calls, Duration::from_mins(1)).unwrap();
-            assert_eq!(second, truth, "porcupine-rs, seed {seed}: {calls:#?}");
+            let porcupine_valid = porcupine::run_porcupine(&initial, &calls, Duration::from_mins(1)).unwrap();
+            assert_eq!(porcupine_valid, is_valid, "porcupine-rs, seed {seed}: {calls:#?}");
         }
     }
-    println!("{histories} histories: {legal} legal, {illegal} illegal; near-linear decided {near:?} (illegal, legal)");
-    assert!(histories < 1000 || near.iter().all(|&decided| decided > histories / 20));
+    println!(
+        "{histories} histories: {legal} legal, {illegal} illegal; near-linear decided {near_linear_counts:?} (illegal, legal)"
+    );
+    assert!(histories < 1000 || near_linear_counts.iter().all(|&decided| decided > histories / 20));
 }

@@ -3,49 +3,49 @@
 use hashbrown::HashMap;
 
 use super::near_linear::{INITIAL, NO_RETURN, NONE, Step};
-use super::number::{LEFT, Numbers};
+use super::number::{UNDECODED, ValueIds};
 use super::pair::Pair;
-use super::split::Part;
+use super::split::ObjectHistory;
 use crate::Value;
 use crate::hash::BuildWordHasher;
-use crate::history::{Events, Places};
+use crate::history::{Events, OperationScratch};
 use crate::models::{Model, Specification, Undecodable};
 
 /// A part of a history as a register's steps.
-pub(crate) struct Numbered {
+pub(crate) struct RegisterSteps {
     pub(crate) steps: Vec<Step>,
     /// One more than the greatest number of a value.
-    pub(crate) values: usize,
+    pub(crate) value_count: usize,
     /// Whether an answer in it could have refuted the claim.
     pub(crate) tested: bool,
 }
 
 /// The numbers of one object's values, without gaps.
-struct Local<'s> {
-    all: &'s Numbers,
+struct LocalIds<'s> {
+    global_ids: &'s ValueIds,
     /// By the history's number, where that is small; zero if there is none yet.
     dense: Vec<u32>,
     sparse: HashMap<u32, u32, BuildWordHasher>,
     /// Values that only decoding showed.
-    others: HashMap<Value, u32, BuildWordHasher>,
+    decoded_ids: HashMap<Value, u32, BuildWordHasher>,
     count: u32,
 }
 
-impl<'s> Local<'s> {
-    fn new<E: Events>(part: &Part<'s, E>) -> Local<'s> {
+impl<'s> LocalIds<'s> {
+    fn new<E: Events>(part: &ObjectHistory<'s, E>) -> LocalIds<'s> {
         let dense = vec![0; 2 * part.pairs.len() + 2];
-        let (sparse, others) = (HashMap::default(), HashMap::default());
-        Local { all: part.numbers, dense, sparse, others, count: INITIAL + 1 }
+        let (sparse, decoded_ids) = (HashMap::default(), HashMap::default());
+        LocalIds { global_ids: part.value_ids, dense, sparse, decoded_ids, count: INITIAL + 1 }
     }
 
-    fn local(&mut self, number: u32) -> u32 {
-        if number == INITIAL || number == NONE {
-            return number;
+    fn id_for_global(&mut self, global_id: u32) -> u32 {
+        if global_id == INITIAL || global_id == NONE {
+            return global_id;
         }
-        let fresh = self.count;
-        let local = if let Some(local) = self.dense.get_mut(number as usize) {
+        let next_id = self.count;
+        let local = if let Some(local) = self.dense.get_mut(global_id as usize) {
             if *local == 0 {
-                *local = fresh;
+                *local = next_id;
             }
             *local
         } else {
@@ -53,96 +53,100 @@ impl<'s> Local<'s> {
                 // one allocation for a short history
                 self.sparse.reserve(self.dense.len().min(64) / 2);
             }
-            *self.sparse.entry(number).or_insert(fresh)
+            *self.sparse.entry(global_id).or_insert(next_id)
         };
-        self.count += u32::from(local == fresh);
+        self.count += u32::from(local == next_id);
         local
     }
 
-    fn decoded(&mut self, value: Option<&Value>) -> u32 {
+    fn id_for_value(&mut self, value: Option<&Value>) -> u32 {
         let Some(value) = value else { return NONE };
-        if let Some(number) = self.all.known(value) {
-            return self.local(number);
+        if let Some(global_id) = self.global_ids.lookup(value) {
+            return self.id_for_global(global_id);
         }
-        let fresh = self.count;
-        let local = *self.others.entry_ref(value).or_insert(fresh);
-        self.count += u32::from(local == fresh);
+        let next_id = self.count;
+        let local = *self.decoded_ids.entry_ref(value).or_insert(next_id);
+        self.count += u32::from(local == next_id);
         local
     }
 }
 
 /// The steps of a part; `Ok(None)` if some operation is none of a register's.
-pub(crate) fn steps<S: Specification, E: Events>(
+pub(crate) fn register_steps<S: Specification, E: Events>(
     specification: &S,
-    part: &Part<'_, E>,
-) -> Result<Option<Numbered>, Undecodable> {
-    let mut numbers = Local::new(part);
+    part: &ObjectHistory<'_, E>,
+) -> Result<Option<RegisterSteps>, Undecodable> {
+    let mut local_ids = LocalIds::new(part);
     let mut steps = Vec::with_capacity(part.pairs.len());
-    let (mut tested, mut places) = (false, Places::default());
+    let (mut tested, mut places) = (false, OperationScratch::default());
     for &pair in part.pairs {
-        if pair.from != LEFT {
-            let (from, to) = (numbers.local(pair.from), numbers.local(pair.to));
-            let step = step(pair, from, to);
+        if pair.from != UNDECODED {
+            let (from, to) = (local_ids.id_for_global(pair.from), local_ids.id_for_global(pair.to));
+            let step = step_from_pair(pair, from, to);
             tested |= step.ret != NO_RETURN && from != NONE;
             steps.push(step);
             continue;
         }
-        let Some((op, ret)) = specification.decode(&part.see(pair, &mut places))? else { continue };
+        let Some((op, ret)) = specification.decode(&part.operation(pair, &mut places))? else { continue };
         let ret = ret.as_ref();
         if ret.is_none() && S::Model::is_read(&op, ret) {
             continue;
         }
         tested |= specification.tests(&op, ret);
-        let Some(asked) = specification.register_step(&op, ret) else { return Ok(None) };
-        let step = step(pair, numbers.decoded(asked.from), numbers.decoded(asked.to));
+        let Some(access) = specification.register_step(&op, ret) else { return Ok(None) };
+        let step = step_from_pair(pair, local_ids.id_for_value(access.from), local_ids.id_for_value(access.to));
         steps.push(if ret.is_some() { step } else { Step { ret: NO_RETURN, ..step } });
     }
-    Ok(Some(Numbered { steps, values: numbers.count as usize, tested }))
+    Ok(Some(RegisterSteps { steps, value_count: local_ids.count as usize, tested }))
 }
 
-fn step(pair: Pair, from: u32, to: u32) -> Step {
+fn step_from_pair(pair: Pair, from: u32, to: u32) -> Step {
     let ret = pair.completed_at.saturating_add(1);
-    debug_assert_eq!(crate::history::NEVER.saturating_add(1), NO_RETURN, "a pending operation has no return event");
+    debug_assert_eq!(
+        crate::history::NO_POSITION.saturating_add(1),
+        NO_RETURN,
+        "a pending operation has no return event"
+    );
     Step { call: pair.invoked_at + 1, ret, from, to }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::drawing::draw;
+    use crate::history::notation::parse_history;
     use crate::models::RegisterSpec;
     use crate::{History, Kind};
 
-    fn alone(f: &str, given: Value, kind: Kind, answer: Value) -> History {
-        let mut history = draw(&format!("1 invoke {f}\n1 ok {f}"));
-        history.events[0].value = given;
-        (history.events[1].kind, history.events[1].value) = (kind, answer);
+    fn single_op_history(f: &str, argument: Value, kind: Kind, response: Value) -> History {
+        let mut history = parse_history(&format!("1 invoke {f}\n1 ok {f}"));
+        history.events[0].value = argument;
+        (history.events[1].kind, history.events[1].value) = (kind, response);
         history
     }
 
     #[test]
-    fn what_is_told_at_once_is_what_decoding_tells() {
+    fn the_fast_path_agrees_with_full_decoding() {
         let specifications = [Value::Nil, 7.into()].map(RegisterSpec::new);
-        let mut at_once = 0;
+        let mut fast_path_count = 0;
         for (f, kind) in ["read", "write", "cas"].into_iter().flat_map(|f| [(f, Kind::Ok), (f, Kind::Info)]) {
-            let refused = Value::refused(3.into());
-            for answer in [Value::Nil, 7.into(), "x".into(), Value::list([7.into()]), refused] {
-                let given = if f == "cas" { Value::list([1.into(), 7.into()]) } else { 7.into() };
-                let history = alone(f, given, kind, answer);
+            let refusal = Value::refused(3.into());
+            for response in [Value::Nil, 7.into(), "x".into(), Value::list([7.into()]), refusal] {
+                let argument = if f == "cas" { Value::list([1.into(), 7.into()]) } else { 7.into() };
+                let history = single_op_history(f, argument, kind, response);
                 let operation = history.operations().expect("a pair")[0];
                 for specification in &specifications {
-                    let Some(asked) = specification.register_step_of(&operation) else { continue };
-                    at_once += 1;
+                    let Some(access) = specification.register_step_of(&operation) else { continue };
+                    fast_path_count += 1;
                     let (op, ret) =
                         specification.decode(&operation).expect("a register's").expect("the operation is not dropped");
                     let decoded = specification.register_step(&op, ret.as_ref()).expect("expected a register step");
-                    assert_eq!((asked.from, asked.to), (decoded.from, decoded.to), "{f} {kind:?}");
+                    assert_eq!((access.from, access.to), (decoded.from, decoded.to), "{f} {kind:?}");
                     assert_eq!(ret.is_some(), kind == Kind::Ok, "{f} {kind:?}");
-                    let tests = kind == Kind::Ok && asked.from.is_some();
+                    let tests = kind == Kind::Ok && access.from.is_some();
                     assert_eq!(tests, specification.tests(&op, ret.as_ref()), "{f} {kind:?}");
                 }
             }
         }
-        assert!(at_once >= 40, "only {at_once} were decided without a search");
+        assert!(fast_path_count >= 40, "only {fast_path_count} were decided without a search");
     }
 }

@@ -10,62 +10,65 @@ use crate::limits::Limits;
 
 /// Model states, each under a number.
 pub(crate) struct States<M> {
-    all: Vec<M>,
+    values: Vec<M>,
     table: HashTable<u32>,
     bytes: usize,
 }
 
 impl<M: Hash + Eq + Clone> States<M> {
     pub(crate) fn new(initial: M) -> States<M> {
-        let mut states = States { all: Vec::new(), table: HashTable::new(), bytes: 0 };
-        states.number(initial, 0);
+        let mut states = States { values: Vec::new(), table: HashTable::new(), bytes: 0 };
+        states.intern(initial, 0);
         states
     }
 
     /// The number of a state that occupies `bytes`.
-    pub(crate) fn number(&mut self, state: M, bytes: usize) -> u32 {
-        let all = &mut self.all;
-        let entry = self.table.entry(hash_of(&state), |&n| all[n as usize] == state, |&n| hash_of(&all[n as usize]));
+    pub(crate) fn intern(&mut self, state: M, bytes: usize) -> u32 {
+        let values = &mut self.values;
+        let entry =
+            self.table.entry(hash_of(&state), |&n| values[n as usize] == state, |&n| hash_of(&values[n as usize]));
         match entry {
-            hashbrown::hash_table::Entry::Occupied(known) => *known.get(),
-            hashbrown::hash_table::Entry::Vacant(free) => {
-                let number = u32::try_from(all.len()).expect("the limits stop a search before it has 2^32 states");
-                free.insert(number);
-                all.push(state);
+            hashbrown::hash_table::Entry::Occupied(occupied) => *occupied.get(),
+            hashbrown::hash_table::Entry::Vacant(vacant) => {
+                let id = u32::try_from(values.len()).expect("the limits stop a search before it has 2^32 states");
+                vacant.insert(id);
+                values.push(state);
                 self.bytes += bytes.saturating_sub(size_of::<M>());
-                number
+                id
             }
         }
     }
 
-    pub(crate) fn get(&self, number: u32) -> &M {
-        &self.all[number as usize]
+    pub(crate) fn get(&self, id: u32) -> &M {
+        &self.values[id as usize]
     }
 
     /// Bytes occupied, counting a growth that the next number may need.
     fn bytes(&self) -> usize {
-        self.bytes + with_growth(self.all.len(), self.all.capacity(), size_of::<M>()) + table_bytes(&self.table)
+        self.bytes
+            + peak_vec_bytes(self.values.len(), self.values.capacity(), size_of::<M>())
+            + peak_table_bytes(&self.table)
     }
 }
 
 /// Configurations: lists of words, exactly.
-pub(crate) struct Seen {
+pub(crate) struct VisitedSet {
     words: Vec<u32>,
     table: HashTable<u32>,
     /// Bytes of what else the search needs.
-    beside: usize,
+    overhead_bytes: usize,
 }
 
 /// What came of remembering a configuration.
-pub(crate) enum Remembered {
+pub(crate) enum InsertResult {
     New,
-    Known,
+    AlreadyVisited,
 }
 
-impl Seen {
+impl VisitedSet {
     /// None yet, of a search that needs so many bytes besides.
-    pub(crate) fn beside(bytes: usize) -> Seen {
-        Seen { words: Vec::new(), table: HashTable::new(), beside: bytes }
+    pub(crate) fn with_overhead(bytes: usize) -> VisitedSet {
+        VisitedSet { words: Vec::new(), table: HashTable::new(), overhead_bytes: bytes }
     }
 
     /// Remembers a configuration, if the limits allow.
@@ -74,40 +77,44 @@ impl Seen {
         key: &[u32],
         states: &States<M>,
         limits: &Limits,
-    ) -> Result<Remembered, Cause> {
+    ) -> Result<InsertResult, Cause> {
         let words = &mut self.words;
-        let stored = |at: u32| {
-            let at = at as usize;
-            &words[at + 1..=at + words[at] as usize]
+        let key_at = |offset: u32| {
+            let offset = offset as usize;
+            &words[offset + 1..=offset + words[offset] as usize]
         };
         let hash = hash_of(key);
-        if self.table.find(hash, |&at| stored(at) == key).is_some() {
-            return Ok(Remembered::Known);
+        if self.table.find(hash, |&offset| key_at(offset) == key).is_some() {
+            return Ok(InsertResult::AlreadyVisited);
         }
         if self.table.len() as u64 >= limits.states {
             return Err(Cause::States(limits.states));
         }
-        let at = words.len();
-        let grown = with_growth(at + key.len(), words.capacity(), size_of::<u32>()) + table_bytes(&self.table);
-        let (Ok(at), true) = (u32::try_from(at), (grown + states.bytes() + self.beside) as u64 <= limits.bytes) else {
+        let offset = words.len();
+        let peak_bytes =
+            peak_vec_bytes(offset + key.len(), words.capacity(), size_of::<u32>()) + peak_table_bytes(&self.table);
+        let (Ok(offset), true) =
+            (u32::try_from(offset), (peak_bytes + states.bytes() + self.overhead_bytes) as u64 <= limits.bytes)
+        else {
             return Err(Cause::Memory(limits.bytes));
         };
         words.push(u32::try_from(key.len()).expect("a configuration is shorter than 2^32 words"));
         words.extend_from_slice(key);
         let words = &self.words;
-        let rehash = |&at: &u32| hash_of(&words[at as usize + 1..=at as usize + words[at as usize] as usize]);
-        self.table.insert_unique(hash, at, rehash);
-        Ok(Remembered::New)
+        let rehash =
+            |&offset: &u32| hash_of(&words[offset as usize + 1..=offset as usize + words[offset as usize] as usize]);
+        self.table.insert_unique(hash, offset, rehash);
+        Ok(InsertResult::New)
     }
 }
 
 /// Bytes of a vector about to hold one element more: while it grows, its old and its new memory are both there.
-fn with_growth(len: usize, capacity: usize, element_bytes: usize) -> usize {
+fn peak_vec_bytes(len: usize, capacity: usize, element_bytes: usize) -> usize {
     if len < capacity { capacity * element_bytes } else { (3 * capacity).max(2 * len) * element_bytes }
 }
 
 /// Bytes of a table, likewise.
-fn table_bytes(table: &HashTable<u32>) -> usize {
-    let now = table.allocation_size();
-    if table.len() < table.capacity() { now } else { 3 * now }
+fn peak_table_bytes(table: &HashTable<u32>) -> usize {
+    let current_bytes = table.allocation_size();
+    if table.len() < table.capacity() { current_bytes } else { 3 * current_bytes }
 }

@@ -1,10 +1,10 @@
 //! A history split into its independent objects (locality: Herlihy & Wing 1990, section 3.1), sixteen bytes an operation.
 
-use super::index::small;
-use super::number::Numbers;
+use super::index::to_u32;
+use super::number::ValueIds;
 use super::objects::Objects;
-use super::pair::{Pair, Paired, pair};
-use crate::history::{Events, Places};
+use super::pair::{Pair, PairedHistory, pair_events};
+use crate::history::{Events, OperationScratch};
 use crate::limits::Budget;
 use crate::models::Specification;
 use crate::{Operation, Value, Verdict};
@@ -13,37 +13,37 @@ use crate::{Operation, Value, Verdict};
 pub(crate) struct Split<'h, E> {
     events: &'h E,
     pairs: Vec<Pair>,
-    numbers: Numbers,
+    value_ids: ValueIds,
     keys: Vec<Value>,
     /// Where each key's pairs begin; one more than there are keys.
     starts: Vec<u32>,
 }
 
 /// The operations on one object, in the order of their invocations.
-pub(crate) struct Part<'s, E> {
+pub(crate) struct ObjectHistory<'s, E> {
     events: &'s E,
     pub(crate) pairs: &'s [Pair],
     /// The values' numbers.
-    pub(crate) numbers: &'s Numbers,
+    pub(crate) value_ids: &'s ValueIds,
     pub(crate) key: &'s Value,
 }
 
-impl<E: Events> Part<'_, E> {
+impl<E: Events> ObjectHistory<'_, E> {
     /// Returns the operation whose invocation has this index.
-    pub(crate) fn pair_of(&self, index: u64) -> Option<Pair> {
-        let at = self.pairs.binary_search_by_key(&index, |pair| self.events.index(pair.invoked_at as usize));
-        at.ok().map(|at| self.pairs[at])
+    pub(crate) fn find_pair(&self, index: u64) -> Option<Pair> {
+        let position = self.pairs.binary_search_by_key(&index, |pair| self.events.index(pair.invoked_at as usize));
+        position.ok().map(|position| self.pairs[position])
     }
 
     /// One of its operations in full.
-    pub(crate) fn see<'p>(&'p self, pair: Pair, places: &'p mut Places) -> Operation<'p> {
-        pair.span().see(self.events, places)
+    pub(crate) fn operation<'p>(&'p self, pair: Pair, scratch: &'p mut OperationScratch) -> Operation<'p> {
+        pair.span().operation(self.events, scratch)
     }
 }
 
 /// Bytes that it takes to pair and split so many events: their pairs twice while they are sorted, and their objects.
-fn bytes(events: usize) -> usize {
-    events / 2 * (2 * size_of::<Pair>() + size_of::<u32>())
+fn memory_bytes(event_count: usize) -> usize {
+    event_count / 2 * (2 * size_of::<Pair>() + size_of::<u32>())
 }
 
 impl<'h, E: Events> Split<'h, E> {
@@ -53,23 +53,23 @@ impl<'h, E: Events> Split<'h, E> {
         specification: &S,
         budget: &Budget,
     ) -> Result<Split<'h, E>, Verdict> {
-        if let Some(cause) = budget.out_of_memory(bytes(events.count())) {
+        if let Some(cause) = budget.out_of_memory(memory_bytes(events.count())) {
             return Err(Verdict::Unknown(cause));
         }
-        let Paired { pairs, objects, numbers, .. } = pair(events, specification, budget)?;
-        let Objects { mut keys, of_pair, .. } = objects;
-        if of_pair.is_empty() {
+        let PairedHistory { pairs, objects, value_ids: numbers, .. } = pair_events(events, specification, budget)?;
+        let Objects { mut keys, pair_objects, .. } = objects;
+        if pair_objects.is_empty() {
             keys.truncate(pairs.len());
-            let starts = if pairs.is_empty() { vec![0] } else { vec![0, small(pairs.len())] };
-            return Ok(Split { events, pairs, numbers, keys, starts });
+            let starts = if pairs.is_empty() { vec![0] } else { vec![0, to_u32(pairs.len())] };
+            return Ok(Split { events, pairs, value_ids: numbers, keys, starts });
         }
-        let mut starts = starts(&of_pair, keys.len());
-        let pairs = sorted(&pairs, &of_pair, &starts);
+        let mut starts = start_offsets(&pair_objects, keys.len());
+        let pairs = sort_by_object(&pairs, &pair_objects, &starts);
         // an object of which everything failed has no operations
-        let mut ends = starts.windows(2);
-        keys.retain(|_| ends.next().is_some_and(|end| end[0] < end[1]));
+        let mut ranges = starts.windows(2);
+        keys.retain(|_| ranges.next().is_some_and(|range| range[0] < range[1]));
         starts.dedup();
-        Ok(Split { events, pairs, numbers, keys, starts })
+        Ok(Split { events, pairs, value_ids: numbers, keys, starts })
     }
 
     /// How many objects there are.
@@ -78,32 +78,32 @@ impl<'h, E: Events> Split<'h, E> {
     }
 
     /// One object's operations; objects are in the order in which they first appear.
-    pub(crate) fn part(&self, at: usize) -> Part<'_, E> {
-        let pairs = &self.pairs[self.starts[at] as usize..self.starts[at + 1] as usize];
-        Part { events: self.events, pairs, numbers: &self.numbers, key: &self.keys[at] }
+    pub(crate) fn part(&self, index: usize) -> ObjectHistory<'_, E> {
+        let pairs = &self.pairs[self.starts[index] as usize..self.starts[index + 1] as usize];
+        ObjectHistory { events: self.events, pairs, value_ids: &self.value_ids, key: &self.keys[index] }
     }
 }
 
 /// Where each object's pairs will begin, and the end.
-fn starts(of_pair: &[u32], objects: usize) -> Vec<u32> {
-    let mut starts = vec![0_u32; objects + 1];
-    for &number in of_pair {
-        starts[number as usize + 1] += 1;
+fn start_offsets(pair_objects: &[u32], object_count: usize) -> Vec<u32> {
+    let mut starts = vec![0_u32; object_count + 1];
+    for &object_id in pair_objects {
+        starts[object_id as usize + 1] += 1;
     }
-    for at in 1..starts.len() {
-        starts[at] += starts[at - 1];
+    for index in 1..starts.len() {
+        starts[index] += starts[index - 1];
     }
     starts
 }
 
 /// The pairs object by object, by counting.
-fn sorted(pairs: &[Pair], of_pair: &[u32], starts: &[u32]) -> Vec<Pair> {
-    let mut free = starts.to_vec();
+fn sort_by_object(pairs: &[Pair], pair_objects: &[u32], starts: &[u32]) -> Vec<Pair> {
+    let mut next_slot = starts.to_vec();
     let mut sorted = pairs.to_vec();
-    for (&pair, &number) in pairs.iter().zip(of_pair) {
-        let free = &mut free[number as usize];
-        sorted[*free as usize] = pair;
-        *free += 1;
+    for (&pair, &object_id) in pairs.iter().zip(pair_objects) {
+        let next_slot = &mut next_slot[object_id as usize];
+        sorted[*next_slot as usize] = pair;
+        *next_slot += 1;
     }
     sorted
 }
@@ -111,19 +111,20 @@ fn sorted(pairs: &[Pair], of_pair: &[u32], starts: &[u32]) -> Vec<Pair> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::drawing::draw;
+    use crate::history::notation::parse_history;
     use crate::limits::Limits;
     use crate::models::RegisterSpec;
 
     #[test]
-    fn an_object_of_which_everything_failed_is_no_part() {
-        let alone = |key: i64, kind| format!("1 invoke write {key}=1\n1 {kind} write {key}=1\n");
-        let history =
-            draw(&[(1, "fail"), (2, "ok"), (1, "fail"), (3, "ok"), (2, "ok")].map(|(k, o)| alone(k, o)).concat());
+    fn omits_an_object_whose_operations_all_failed() {
+        let write_op = |key: i64, kind| format!("1 invoke write {key}=1\n1 {kind} write {key}=1\n");
+        let history = parse_history(
+            &[(1, "fail"), (2, "ok"), (1, "fail"), (3, "ok"), (2, "ok")].map(|(k, o)| write_op(k, o)).concat(),
+        );
         let split = Split::new(&history, &RegisterSpec::new(Value::Nil), &Budget::start(Limits::default()))
             .expect("all are paired");
         let parts: Vec<_> =
-            (0..split.len()).map(|at| (split.part(at).key.clone(), split.part(at).pairs.len())).collect();
+            (0..split.len()).map(|index| (split.part(index).key.clone(), split.part(index).pairs.len())).collect();
         assert_eq!(parts, [(2.into(), 2), (3.into(), 1)]);
     }
 }

@@ -11,15 +11,15 @@
 //! each value that has to be gone is given to such a dequeue, the most urgent one to the earliest: if that is a legal
 //! history, this one is. What is left after that goes to the general engine.
 
-use super::ways::{Effect, Way, Ways};
-use super::{Call, Decided};
+use super::lifecycles::{Effect, Lifecycle, Lifecycles};
+use super::{Call, Decision};
 use crate::models::queue::{QueueOp, QueueRet};
 
 type QueueCall = Call<QueueOp, QueueRet>;
 
 /// Positions of the calls of a value that surely went in, and when it came out if it did.
 #[derive(Clone, Copy)]
-struct Inside {
+struct Presence {
     enqueue: usize,
     /// From then on it is surely in.
     since: u64,
@@ -29,161 +29,170 @@ struct Inside {
 }
 
 /// Decides, if every value is enqueued once and what unanswered dequeues took can be effect.
-pub(crate) fn decide(calls: &[QueueCall], ordered: bool) -> Option<Decided> {
-    let ways = Ways::of(calls, effect)?;
-    if let Some(refuted) = ways.out_of_thin_air(calls, "never-enqueued", "dequeued-before-enqueued") {
-        return Some(refuted);
+pub(crate) fn decide(calls: &[QueueCall], ordered: bool) -> Option<Decision> {
+    let lifecycles = Lifecycles::from_calls(calls, effect)?;
+    if let Some(violation) = lifecycles.find_invalid_removal(calls, "never-enqueued", "dequeued-before-enqueued") {
+        return Some(violation);
     }
-    let Ways { values, empties, mut unanswered } = ways;
+    let Lifecycles { values, empty_removes: empties, pending_removes: mut unanswered } = lifecycles;
     if !ordered && empties.is_empty() {
         unanswered.clear();
     }
-    let mut inside: Vec<Inside> = values.iter().filter_map(|way| Inside::of(calls, *way)).collect();
-    inside.retain(|inside| unanswered.is_empty() || inside.dequeue.is_some());
-    crate::sort::by_key(&mut inside, |inside| (inside.since, inside.enqueue));
-    let overtaken = if ordered { overtaking(calls, &values, &inside) } else { None };
-    let refuted = overtaken.or_else(|| never_empty(calls, &inside, &empties));
-    if refuted.is_some() || unanswered.is_empty() {
-        return refuted.or(Some(Decided::Linearizable));
+    let mut presences: Vec<Presence> = values.iter().filter_map(|lifecycle| Presence::new(calls, *lifecycle)).collect();
+    presences.retain(|presences| unanswered.is_empty() || presences.dequeue.is_some());
+    crate::sort::by_key(&mut presences, |presences| (presences.since, presences.enqueue));
+    let order_violation = if ordered { find_overtaking(calls, &values, &presences) } else { None };
+    let violation = order_violation.or_else(|| find_false_empty(calls, &presences, &empties));
+    if violation.is_some() || unanswered.is_empty() {
+        return violation.or(Some(Decision::Linearizable));
     }
     // without an order only a queue that is found empty needs anything gone
-    let overtaking = if ordered { &values[..] } else { &[] };
-    let by = deadlines(calls, overtaking, &empties);
-    let answered = answered(calls, &values, &by, unanswered);
-    decide(&answered, ordered).filter(|decided| *decided == Decided::Linearizable)
+    let ordered_values = if ordered { &values[..] } else { &[] };
+    let removal_deadlines = compute_deadlines(calls, ordered_values, &empties);
+    let resolved_calls = resolve_pending_dequeues(calls, &values, &removal_deadlines, unanswered);
+    decide(&resolved_calls, ordered).filter(|decision| *decision == Decision::Linearizable)
 }
 
 /// Until when what was in before a time has to be gone: pairs of such a time and the end of what shows it, where the least
 /// end of all later ones counts.
-fn deadlines(calls: &[QueueCall], overtaking: &[Way], empties: &[usize]) -> Vec<(u64, u64)> {
-    let out = overtaking.iter().filter_map(|way| Some((calls[way.into?].call, calls[way.out?].ret)));
-    let mut by: Vec<(u64, u64)> = out.chain(empties.iter().map(|&at| (calls[at].call, calls[at].ret))).collect();
-    by.sort_unstable();
-    for at in (1..by.len()).rev() {
-        by[at - 1].1 = by[at - 1].1.min(by[at].1);
+fn compute_deadlines(calls: &[QueueCall], ordered_values: &[Lifecycle], empty_dequeues: &[usize]) -> Vec<(u64, u64)> {
+    let dequeued = ordered_values
+        .iter()
+        .filter_map(|lifecycle| Some((calls[lifecycle.insert?].call, calls[lifecycle.remove?].ret)));
+    let mut removal_deadlines: Vec<(u64, u64)> =
+        dequeued.chain(empty_dequeues.iter().map(|&index| (calls[index].call, calls[index].ret))).collect();
+    removal_deadlines.sort_unstable();
+    for index in (1..removal_deadlines.len()).rev() {
+        removal_deadlines[index - 1].1 = removal_deadlines[index - 1].1.min(removal_deadlines[index].1);
     }
-    by
+    removal_deadlines
 }
 
 /// The same calls, where each value that has to be gone went to a dequeue that was not answered, and the other ones never
 /// took effect.
-fn answered(calls: &[QueueCall], values: &[Way], by: &[(u64, u64)], mut unanswered: Vec<usize>) -> Vec<QueueCall> {
-    let urgent = |way: &Way| {
-        let enqueue = way.into.filter(|&at| way.out.is_none() && !calls[at].is_pending())?;
-        let first = by.partition_point(|(begun, _)| *begun < calls[enqueue].ret);
-        Some((by.get(first)?.1, enqueue))
+fn resolve_pending_dequeues(
+    calls: &[QueueCall],
+    values: &[Lifecycle],
+    removal_deadlines: &[(u64, u64)],
+    mut pending_dequeues: Vec<usize>,
+) -> Vec<QueueCall> {
+    let deadline_for = |lifecycle: &Lifecycle| {
+        let enqueue = lifecycle.insert.filter(|&index| lifecycle.remove.is_none() && !calls[index].is_pending())?;
+        let first = removal_deadlines.partition_point(|(start_time, _)| *start_time < calls[enqueue].ret);
+        Some((removal_deadlines.get(first)?.1, enqueue))
     };
-    let mut gone: Vec<(u64, usize)> = values.iter().filter_map(urgent).collect();
-    gone.sort_unstable();
-    crate::sort::by_key(&mut unanswered, |&at| calls[at].call);
-    let mut answered = calls.to_vec();
-    for (&at, (_, enqueue)) in unanswered.iter().zip(gone) {
+    let mut must_remove: Vec<(u64, usize)> = values.iter().filter_map(deadline_for).collect();
+    must_remove.sort_unstable();
+    crate::sort::by_key(&mut pending_dequeues, |&index| calls[index].call);
+    let mut resolved_calls = calls.to_vec();
+    for (&index, (_, enqueue)) in pending_dequeues.iter().zip(must_remove) {
         let QueueOp::Enqueue(value) = &calls[enqueue].op else { continue };
-        answered[at].ret_value = Some(QueueRet::Value(value.clone()));
+        resolved_calls[index].ret_value = Some(QueueRet::Value(value.clone()));
     }
-    answered.retain(|call| call.op != QueueOp::Dequeue || call.ret_value.is_some());
-    answered
+    resolved_calls.retain(|call| call.op != QueueOp::Dequeue || call.ret_value.is_some());
+    resolved_calls
 }
 
 fn effect(call: &QueueCall) -> Effect<'_> {
     match (&call.op, &call.ret_value) {
-        (QueueOp::Enqueue(value), _) => Effect::In(value),
-        (QueueOp::Dequeue, Some(QueueRet::Value(value))) => Effect::Out(value),
+        (QueueOp::Enqueue(value), _) => Effect::Insert(value),
+        (QueueOp::Dequeue, Some(QueueRet::Value(value))) => Effect::Remove(value),
         (QueueOp::Dequeue, Some(QueueRet::Empty)) => Effect::Empty,
-        (QueueOp::Dequeue, _) => Effect::Unanswered,
+        (QueueOp::Dequeue, _) => Effect::PendingRemove,
     }
 }
 
-impl Inside {
-    fn of(calls: &[QueueCall], way: Way) -> Option<Inside> {
-        let enqueue = way.into?;
-        let until = way.out.map_or(u64::MAX, |dequeue| calls[dequeue].call);
-        let inside = Inside { enqueue, since: calls[enqueue].ret, dequeue: way.out, until };
-        (!calls[enqueue].is_pending()).then_some(inside)
+impl Presence {
+    fn new(calls: &[QueueCall], lifecycle: Lifecycle) -> Option<Presence> {
+        let enqueue = lifecycle.insert?;
+        let until = lifecycle.remove.map_or(u64::MAX, |dequeue| calls[dequeue].call);
+        let presence = Presence { enqueue, since: calls[enqueue].ret, dequeue: lifecycle.remove, until };
+        (!calls[enqueue].is_pending()).then_some(presence)
     }
 }
 
 /// Two values of which the later one in is surely the earlier one out.
-fn overtaking(calls: &[QueueCall], values: &[Way], inside: &[Inside]) -> Option<Decided> {
-    let mut later: Vec<(usize, usize)> = values.iter().filter_map(|way| way.into.zip(way.out)).collect();
-    crate::sort::by_key(&mut later, |(enqueue, _)| (calls[*enqueue].call, *enqueue));
-    let mut earlier = inside.iter().peekable();
-    let mut last_out: Option<&Inside> = None;
-    for (enqueue, dequeue) in later {
-        while let Some(before) = earlier.next_if(|before| before.since < calls[enqueue].call) {
-            if last_out.is_none_or(|last| last.until < before.until) {
-                last_out = Some(before);
+fn find_overtaking(calls: &[QueueCall], values: &[Lifecycle], presences: &[Presence]) -> Option<Decision> {
+    let mut later_values: Vec<(usize, usize)> =
+        values.iter().filter_map(|lifecycle| lifecycle.insert.zip(lifecycle.remove)).collect();
+    crate::sort::by_key(&mut later_values, |(enqueue, _)| (calls[*enqueue].call, *enqueue));
+    let mut earlier_values = presences.iter().peekable();
+    let mut last_dequeued: Option<&Presence> = None;
+    for (enqueue, dequeue) in later_values {
+        while let Some(candidate) = earlier_values.next_if(|candidate| candidate.since < calls[enqueue].call) {
+            if last_dequeued.is_none_or(|last| last.until < candidate.until) {
+                last_dequeued = Some(candidate);
             }
         }
-        if let Some(overtaken) = last_out.filter(|last| calls[dequeue].ret < last.until) {
+        if let Some(overtaken) = last_dequeued.filter(|last| calls[dequeue].ret < last.until) {
             let calls = [Some(overtaken.enqueue), overtaken.dequeue, Some(enqueue), Some(dequeue)];
-            return Some(Decided::not("out-of-order", calls.into_iter().flatten()));
+            return Some(Decision::violation("out-of-order", calls.into_iter().flatten()));
         }
     }
     None
 }
 
 /// A dequeue that found nothing, though values were surely in the queue all the while.
-fn never_empty(calls: &[QueueCall], inside: &[Inside], empties: &[usize]) -> Option<Decided> {
+fn find_false_empty(calls: &[QueueCall], presences: &[Presence], empty_dequeues: &[usize]) -> Option<Decision> {
     // the times at which something is surely in, as intervals without a gap: (since, until)
-    let mut filled: Vec<(u64, u64)> = Vec::new();
-    for one in inside.iter().filter(|one| one.since < one.until) {
-        match filled.last_mut() {
-            Some((_, until)) if one.since < *until => *until = one.until.max(*until),
-            _ => filled.push((one.since, one.until)),
+    let mut nonempty_intervals: Vec<(u64, u64)> = Vec::new();
+    for presence in presences.iter().filter(|presence| presence.since < presence.until) {
+        match nonempty_intervals.last_mut() {
+            Some((_, until)) if presence.since < *until => *until = presence.until.max(*until),
+            _ => nonempty_intervals.push((presence.since, presence.until)),
         }
     }
-    for &empty in empties {
+    for &empty in empty_dequeues {
         let call = &calls[empty];
-        let begun = filled.partition_point(|(since, _)| *since < call.call);
-        if begun > 0 && call.ret < filled[begun - 1].1 {
-            return Some(Decided::not("not-empty", covering(call, inside).chain([empty])));
+        let started_count = nonempty_intervals.partition_point(|(since, _)| *since < call.call);
+        if started_count > 0 && call.ret < nonempty_intervals[started_count - 1].1 {
+            return Some(Decision::violation("not-empty", covering_calls(call, presences).chain([empty])));
         }
     }
     None
 }
 
 /// The calls of few values that together are surely in the queue all the while.
-fn covering(empty: &QueueCall, inside: &[Inside]) -> impl Iterator<Item = usize> {
-    let (mut few, mut reached) = (Vec::new(), empty.call);
-    let mut open = inside.iter().filter(|one| one.since < one.until).peekable();
-    while reached <= empty.ret {
-        let mut longest: Option<&Inside> = None;
-        while let Some(one) = open.next_if(|one| one.since < reached) {
-            if longest.is_none_or(|longest| longest.until < one.until) {
-                longest = Some(one);
+fn covering_calls(empty: &QueueCall, presences: &[Presence]) -> impl Iterator<Item = usize> {
+    let (mut call_positions, mut covered_until) = (Vec::new(), empty.call);
+    let mut candidates = presences.iter().filter(|presence| presence.since < presence.until).peekable();
+    while covered_until <= empty.ret {
+        let mut longest: Option<&Presence> = None;
+        while let Some(presence) = candidates.next_if(|presence| presence.since < covered_until) {
+            if longest.is_none_or(|longest| longest.until < presence.until) {
+                longest = Some(presence);
             }
         }
         let Some(longest) = longest else { break };
-        reached = longest.until;
-        few.push([Some(longest.enqueue), longest.dequeue]);
+        covered_until = longest.until;
+        call_positions.push([Some(longest.enqueue), longest.dequeue]);
     }
-    few.into_iter().flatten().flatten()
+    call_positions.into_iter().flatten().flatten()
 }
 
 #[cfg(test)]
 mod tests {
-    use crate::history::drawing::anomalies;
+    use crate::history::notation::anomalies;
     use crate::linearizable::{Limits, Linearizable};
     use crate::models::queue::QueueSpec;
 
     /// The verdict without any search.
-    fn at_once(ordered: bool, after: &str) -> String {
+    fn check_without_search(ordered: bool, suffix: &str) -> String {
         let lines = "0 invoke enqueue 1\n0 ok enqueue 1\n0 invoke enqueue 2\n0 ok enqueue 2\n9 invoke dequeue\n9 info dequeue\n";
         let limits = Limits { states: 0, ..Limits::default() };
-        anomalies(&Linearizable::new(QueueSpec { ordered }).limits(limits), &format!("{lines}{after}"))
+        anomalies(&Linearizable::new(QueueSpec { ordered }).limits(limits), &format!("{lines}{suffix}"))
     }
 
     #[test]
-    fn an_unanswered_dequeue_took_what_has_to_be_gone() {
+    fn assigns_missing_values_to_pending_dequeues() {
         let dequeue = |value: &str| format!("1 invoke dequeue\n1 ok dequeue {value}\n");
-        assert_eq!(at_once(true, &dequeue("2")), "valid");
-        assert_eq!(at_once(true, &[dequeue("2"), dequeue("nil")].concat()), "valid");
-        assert_eq!(at_once(false, &[dequeue("1"), dequeue("nil")].concat()), "valid");
-        assert_eq!(at_once(true, &[dequeue("2"), dequeue("1")].concat()), "out-of-order");
-        assert_eq!(at_once(true, &[dequeue("nil"), dequeue("2")].concat()), "not-empty");
+        assert_eq!(check_without_search(true, &dequeue("2")), "valid");
+        assert_eq!(check_without_search(true, &[dequeue("2"), dequeue("nil")].concat()), "valid");
+        assert_eq!(check_without_search(false, &[dequeue("1"), dequeue("nil")].concat()), "valid");
+        assert_eq!(check_without_search(true, &[dequeue("2"), dequeue("1")].concat()), "out-of-order");
+        assert_eq!(check_without_search(true, &[dequeue("nil"), dequeue("2")].concat()), "not-empty");
         assert_eq!(
-            at_once(true, &dequeue("nil")),
+            check_without_search(true, &dequeue("nil")),
             "unknown",
             "one dequeue cannot remove two values, so a search is needed"
         );

@@ -19,177 +19,185 @@
 use std::ops::Range;
 
 use super::heights::{Heights, LOW};
-use super::ways::{Effect, Way, Ways};
-use super::{Call, Decided, PENDING};
+use super::lifecycles::{Effect, Lifecycle, Lifecycles};
+use super::{Call, Decision, PENDING};
 use crate::models::stack::{StackOp, StackRet};
 
 type StackCall = Call<StackOp, StackRet>;
 
 /// Decides, if every value is pushed once and no unanswered pop matters.
-pub(crate) fn decide(calls: &[StackCall]) -> Option<Decided> {
-    let ways = Ways::of(calls, effect)?;
-    if let Some(refuted) = ways.out_of_thin_air(calls, "never-pushed", "popped-before-pushed") {
-        return Some(refuted);
+pub(crate) fn decide(calls: &[StackCall]) -> Option<Decision> {
+    let lifecycles = Lifecycles::from_calls(calls, effect)?;
+    if let Some(violation) = lifecycles.find_invalid_removal(calls, "never-pushed", "popped-before-pushed") {
+        return Some(violation);
     }
-    let mut times = Times::of(calls, &ways.values);
-    match times.never_empty(calls, &ways.empties).or_else(|| times.crossed()) {
-        None => Some(Decided::Linearizable),
-        Some(_) if !ways.unanswered.is_empty() => None,
-        refuted => refuted,
+    let mut timeline = Timeline::new(calls, &lifecycles.values);
+    match timeline.find_false_empty(calls, &lifecycles.empty_removes).or_else(|| timeline.find_order_violation()) {
+        None => Some(Decision::Linearizable),
+        Some(_) if !lifecycles.pending_removes.is_empty() => None,
+        violation => violation,
     }
 }
 
 fn effect(call: &StackCall) -> Effect<'_> {
     match (&call.op, &call.ret_value) {
-        (StackOp::Push(value), _) => Effect::In(value),
-        (StackOp::Pop, Some(StackRet::Value(value))) => Effect::Out(value),
+        (StackOp::Push(value), _) => Effect::Insert(value),
+        (StackOp::Pop, Some(StackRet::Value(value))) => Effect::Remove(value),
         (StackOp::Pop, Some(StackRet::Empty)) => Effect::Empty,
-        (StackOp::Pop, _) => Effect::Unanswered,
+        (StackOp::Pop, _) => Effect::PendingRemove,
     }
 }
 
-/// A value that is surely in for some time. All but the calls are ranks among the [`Times::ends`].
-struct Inside {
+/// A value that is surely in for some time. All but the calls are ranks among the [`Timeline::endpoints`].
+struct Presence {
     push: usize,
     pop: Option<usize>,
     /// The return of its push and the call of its pop: in between it is surely in.
-    time: Range<usize>,
+    interval: Range<usize>,
     /// It can be pushed as early as the end of this rank, and popped as late as the end before this one.
-    longest: Range<usize>,
-    left_out: bool,
+    widest_interval: Range<usize>,
+    eliminated: bool,
 }
 
 /// An end of the time for which a value is surely in. Of equal moments those that end come before those that begin: then
 /// no value is surely in when the one is popped and the other pushed.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-struct End {
-    moment: u64,
-    begins: bool,
+struct Endpoint {
+    time: u64,
+    is_start: bool,
     value: usize,
 }
 
 /// The values that are surely in for some time. The gap of a rank is what is between the end of that rank and the next.
-struct Times {
-    ends: Vec<End>,
-    values: Vec<Inside>,
+struct Timeline {
+    endpoints: Vec<Endpoint>,
+    values: Vec<Presence>,
     /// For each gap how many values are surely in, below zero.
-    filled: Heights,
+    occupancy: Heights,
     /// Where a value's time begins, the rank of its longest time's begin, below zero; until that has come.
-    early: Heights,
+    earliest_push: Heights,
     /// And then the end of its longest time.
-    late: Heights,
+    latest_pop: Heights,
 }
 
-impl Times {
-    fn of(calls: &[StackCall], ways: &[Way]) -> Times {
-        let mut values: Vec<Inside> = ways.iter().filter_map(|way| Inside::of(calls, *way)).collect();
-        let mut ends: Vec<End> = Vec::with_capacity(2 * values.len());
-        for (value, inside) in values.iter().enumerate() {
-            ends.push(End { moment: calls[inside.push].ret, begins: true, value });
-            ends.push(End { moment: inside.pop.map_or(PENDING, |pop| calls[pop].call), begins: false, value });
+impl Timeline {
+    fn new(calls: &[StackCall], lifecycles: &[Lifecycle]) -> Timeline {
+        let mut values: Vec<Presence> =
+            lifecycles.iter().filter_map(|lifecycle| Presence::new(calls, *lifecycle)).collect();
+        let mut endpoints: Vec<Endpoint> = Vec::with_capacity(2 * values.len());
+        for (value, presence) in values.iter().enumerate() {
+            endpoints.push(Endpoint { time: calls[presence.push].ret, is_start: true, value });
+            endpoints.push(Endpoint {
+                time: presence.pop.map_or(PENDING, |pop| calls[pop].call),
+                is_start: false,
+                value,
+            });
         }
-        ends.sort_unstable();
-        for (rank, end) in ends.iter().enumerate() {
-            let time = &mut values[end.value].time;
-            *if end.begins { &mut time.start } else { &mut time.end } = rank;
+        endpoints.sort_unstable();
+        for (rank, endpoint) in endpoints.iter().enumerate() {
+            let interval = &mut values[endpoint.value].interval;
+            *if endpoint.is_start { &mut interval.start } else { &mut interval.end } = rank;
         }
-        let level = |height| Heights::level(ends.len(), height);
-        let (mut filled, mut early, late) = (level(0), level(LOW), level(LOW));
-        for inside in &mut values {
-            let (from, until) = (calls[inside.push].call, inside.pop.map_or(PENDING, |pop| calls[pop].ret));
-            inside.longest.start = ends.partition_point(|end| end.moment < from);
-            inside.longest.end = ends.partition_point(|end| end.moment <= until);
-            filled.raise(inside.time.clone(), -1);
-            early.raise(inside.begin(), -small(inside.longest.start) - LOW);
+        let new_tree = |height| Heights::filled(endpoints.len(), height);
+        let (mut occupancy, mut earliest_push, latest_pop) = (new_tree(0), new_tree(LOW), new_tree(LOW));
+        for presence in &mut values {
+            let (from, until) = (calls[presence.push].call, presence.pop.map_or(PENDING, |pop| calls[pop].ret));
+            presence.widest_interval.start = endpoints.partition_point(|endpoint| endpoint.time < from);
+            presence.widest_interval.end = endpoints.partition_point(|endpoint| endpoint.time <= until);
+            occupancy.raise(presence.interval.clone(), -1);
+            earliest_push.raise(presence.tree_slot(), -to_i32(presence.widest_interval.start) - LOW);
         }
-        Times { ends, values, filled, early, late }
+        Timeline { endpoints, values, occupancy, earliest_push, latest_pop }
     }
 
     /// A pop that found nothing, though values were surely in the stack all the while.
-    fn never_empty(&self, calls: &[StackCall], empties: &[usize]) -> Option<Decided> {
+    fn find_false_empty(&self, calls: &[StackCall], empty_pops: &[usize]) -> Option<Decision> {
         // an end of a time at that very moment has passed, and a beginning has not
-        let passed = |moment| self.ends.partition_point(|end| (end.moment, end.begins) < (moment, true));
-        empties.iter().find_map(|&empty| {
-            let gaps = passed(calls[empty].call).checked_sub(1)?..passed(calls[empty].ret);
-            let full = self.filled.find(&gaps, 0).is_none();
-            full.then(|| Decided::not("not-empty", self.filling(&gaps).into_iter().chain([empty])))
+        let endpoints_before =
+            |moment| self.endpoints.partition_point(|endpoint| (endpoint.time, endpoint.is_start) < (moment, true));
+        empty_pops.iter().find_map(|&empty| {
+            let gaps = endpoints_before(calls[empty].call).checked_sub(1)?..endpoints_before(calls[empty].ret);
+            let never_empty = self.occupancy.find(&gaps, 0).is_none();
+            never_empty.then(|| Decision::violation("not-empty", self.covering_calls(&gaps).into_iter().chain([empty])))
         })
     }
 
     /// Leaves out values that can lie under all others, until none is left; or gives some of which none can.
-    fn crossed(&mut self) -> Option<Decided> {
-        let all = 0..self.ends.len();
-        let mut open = vec![all];
-        while let Some(gaps) = open.pop() {
+    fn find_order_violation(&mut self) -> Option<Decision> {
+        let all_gaps = 0..self.endpoints.len();
+        let mut worklist = vec![all_gaps];
+        while let Some(gaps) = worklist.pop() {
             if gaps.is_empty() {
                 continue;
             }
-            if let Some(free) = self.filled.find(&gaps, 0) {
-                open.extend([gaps.start..free, free + 1..gaps.end]);
-            } else if let Some(value) = self.lowest(&gaps) {
-                self.leave_out(value);
-                open.push(gaps);
+            if let Some(empty_gap) = self.occupancy.find(&gaps, 0) {
+                worklist.extend([gaps.start..empty_gap, empty_gap + 1..gaps.end]);
+            } else if let Some(value) = self.find_bottom_value(&gaps) {
+                self.eliminate(value);
+                worklist.push(gaps);
             } else {
-                return Some(Decided::not("out-of-order", self.filling(&gaps)));
+                return Some(Decision::violation("out-of-order", self.covering_calls(&gaps)));
             }
         }
         None
     }
 
     /// A value that can lie under all others that are in during these gaps, which no moment without any divides.
-    fn lowest(&mut self, gaps: &Range<usize>) -> Option<usize> {
+    fn find_bottom_value(&mut self, gaps: &Range<usize>) -> Option<usize> {
         // later, smaller ranges begin later: what can be pushed first now, can be then
-        while let Some(rank) = self.early.find(gaps, -small(gaps.start)) {
-            let inside = &self.values[self.ends[rank].value];
-            self.early.raise(inside.begin(), LOW);
-            self.late.raise(inside.begin(), small(inside.longest.end) - LOW);
+        while let Some(rank) = self.earliest_push.find(gaps, -to_i32(gaps.start)) {
+            let presence = &self.values[self.endpoints[rank].value];
+            self.earliest_push.raise(presence.tree_slot(), LOW);
+            self.latest_pop.raise(presence.tree_slot(), to_i32(presence.widest_interval.end) - LOW);
         }
-        let rank = self.late.find(gaps, small(gaps.end) + 1)?;
-        Some(self.ends[rank].value)
+        let rank = self.latest_pop.find(gaps, to_i32(gaps.end) + 1)?;
+        Some(self.endpoints[rank].value)
     }
 
-    fn leave_out(&mut self, value: usize) {
-        let inside = &mut self.values[value];
-        inside.left_out = true;
-        self.filled.raise(inside.time.clone(), 1);
-        self.late.raise(inside.begin(), LOW);
+    fn eliminate(&mut self, value: usize) {
+        let presence = &mut self.values[value];
+        presence.eliminated = true;
+        self.occupancy.raise(presence.interval.clone(), 1);
+        self.latest_pop.raise(presence.tree_slot(), LOW);
     }
 
     /// The calls of few values that together are surely in during all these gaps.
-    fn filling(&self, gaps: &Range<usize>) -> Vec<usize> {
-        let (mut few, mut reached) = (Vec::new(), gaps.start);
-        let values = self.ends.iter().filter(|end| end.begins).map(|end| &self.values[end.value]);
-        let mut values = values.filter(|inside| !inside.left_out).peekable();
-        while reached < gaps.end {
-            let mut longest: Option<&Inside> = None;
-            while let Some(inside) = values.next_if(|inside| inside.time.start <= reached) {
-                if longest.is_none_or(|longest| longest.time.end < inside.time.end) {
-                    longest = Some(inside);
+    fn covering_calls(&self, gaps: &Range<usize>) -> Vec<usize> {
+        let (mut call_positions, mut covered_until) = (Vec::new(), gaps.start);
+        let values =
+            self.endpoints.iter().filter(|endpoint| endpoint.is_start).map(|endpoint| &self.values[endpoint.value]);
+        let mut values = values.filter(|presence| !presence.eliminated).peekable();
+        while covered_until < gaps.end {
+            let mut longest: Option<&Presence> = None;
+            while let Some(presence) = values.next_if(|presence| presence.interval.start <= covered_until) {
+                if longest.is_none_or(|longest| longest.interval.end < presence.interval.end) {
+                    longest = Some(presence);
                 }
             }
             let Some(longest) = longest else { break };
-            reached = longest.time.end;
-            few.extend([Some(longest.push), longest.pop].into_iter().flatten());
+            covered_until = longest.interval.end;
+            call_positions.extend([Some(longest.push), longest.pop].into_iter().flatten());
         }
-        few
+        call_positions
     }
 }
 
-impl Inside {
+impl Presence {
     /// Unless it may come and go at one moment, or never came. Ranks are not known yet.
-    fn of(calls: &[StackCall], way: Way) -> Option<Inside> {
-        let push = way.into?;
-        let until = way.out.map_or(PENDING, |pop| calls[pop].call);
-        let inside = Inside { push, pop: way.out, time: 0..0, longest: 0..0, left_out: false };
-        (calls[push].ret < until).then_some(inside)
+    fn new(calls: &[StackCall], lifecycle: Lifecycle) -> Option<Presence> {
+        let push = lifecycle.insert?;
+        let until = lifecycle.remove.map_or(PENDING, |pop| calls[pop].call);
+        let presence =
+            Presence { push, pop: lifecycle.remove, interval: 0..0, widest_interval: 0..0, eliminated: false };
+        (calls[push].ret < until).then_some(presence)
     }
 
     /// Its place where a height belongs to the value.
-    fn begin(&self) -> Range<usize> {
-        self.time.start..self.time.start + 1
+    fn tree_slot(&self) -> Range<usize> {
+        self.interval.start..self.interval.start + 1
     }
 }
 
-fn small(n: usize) -> i32 {
+fn to_i32(n: usize) -> i32 {
     i32::try_from(n).expect("fewer than 2^31 calls")
 }

@@ -1,6 +1,6 @@
 //! A counter that is read exactly: `add` (`inc`, `dec`) an amount, `read` the sum.
 
-use super::{Asked, Calls, KnownObject, Model, Specification, Undecodable};
+use super::{Calls, DecodedOp, KnownObject, Model, Specification, Undecodable};
 use crate::{Operation, Outcome, Value};
 
 /// The sum. Wide enough that no history in memory overflows it.
@@ -52,31 +52,33 @@ impl Specification for CounterSpec {
         Counter(self.initial.into())
     }
 
-    fn decode(&self, operation: &Operation<'_>) -> Result<Option<Asked<Counter>>, Undecodable> {
-        let given = &operation.invocation.value;
-        let answer = match operation.outcome() {
-            Outcome::Ok(answer) => Some(answer),
+    fn decode(&self, operation: &Operation<'_>) -> Result<Option<DecodedOp<Counter>>, Undecodable> {
+        let argument = &operation.invocation.value;
+        let response = match operation.outcome() {
+            Outcome::Ok(response) => Some(response),
             Outcome::Fail | Outcome::Info => None,
         };
-        match (operation.f(), answer) {
+        match (operation.f(), response) {
             ("read", None | Some(Value::Nil)) => Ok(None),
             ("read", Some(Value::Int(sum))) => Ok(Some((CounterOp::Read, Some(Some(*sum))))),
-            ("read", Some(other)) => Err(Undecodable::shape(operation, other, "an integer")),
-            ("add" | "inc" | "increment" | "dec" | "decrement", answer) => {
-                let down = operation.f().starts_with("dec");
-                let amount = match given {
-                    Value::Int(amount) => Some(*amount).and_then(|n| if down { n.checked_neg() } else { Some(n) }),
-                    Value::Nil if operation.f() != "add" => Some(if down { -1 } else { 1 }),
+            ("read", Some(other)) => Err(Undecodable::wrong_shape(operation, other, "an integer")),
+            ("add" | "inc" | "increment" | "dec" | "decrement", response) => {
+                let is_decrement = operation.f().starts_with("dec");
+                let amount = match argument {
+                    Value::Int(amount) => {
+                        Some(*amount).and_then(|n| if is_decrement { n.checked_neg() } else { Some(n) })
+                    }
+                    Value::Nil if operation.f() != "add" => Some(if is_decrement { -1 } else { 1 }),
                     _ => None,
                 };
-                let amount = amount.ok_or_else(|| Undecodable::shape(operation, given, "an integer"))?;
-                match answer.and_then(Value::as_refused) {
+                let amount = amount.ok_or_else(|| Undecodable::wrong_shape(operation, argument, "an integer"))?;
+                match response.and_then(Value::as_refused) {
                     // what is refused adds nothing
                     Some(_) => Ok(None),
-                    None => Ok(Some((CounterOp::Add(amount), answer.map(|_| None)))),
+                    None => Ok(Some((CounterOp::Add(amount), response.map(|_| None)))),
                 }
             }
-            _ => Err(Undecodable::unknown(operation, "add, inc, dec, read")),
+            _ => Err(Undecodable::unknown_operation(operation, "add, inc, dec, read")),
         }
     }
 

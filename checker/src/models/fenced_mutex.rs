@@ -5,7 +5,7 @@
 //! more: who waited while another had the lock must get a larger token than that one, though both asked at once.
 
 use super::mutex::{Mutex, MutexOp, MutexSpec};
-use super::{Asked, Model, Specification, Undecodable};
+use super::{DecodedOp, Model, Specification, Undecodable};
 use crate::finding::{Finding, locks};
 use crate::{Evidence, Operation, Outcome};
 
@@ -13,7 +13,7 @@ use crate::{Evidence, Operation, Outcome};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct FencedMutex {
     lock: Mutex,
-    newest: i64,
+    last_token: i64,
 }
 
 /// What a lock with tokens answers.
@@ -33,14 +33,14 @@ impl Model for FencedMutex {
 
     fn step(&self, op: &MutexOp, ret: Option<&FencedRet>) -> Option<FencedMutex> {
         use super::mutex::MutexRet::{Done, Refused};
-        let (plain, newest) = match ret {
-            Some(FencedRet::Granted(token)) if *token <= self.newest => return None,
+        let (mutex_ret, last_token) = match ret {
+            Some(FencedRet::Granted(token)) if *token <= self.last_token => return None,
             Some(FencedRet::Granted(token)) => (Some(Done), *token),
-            Some(FencedRet::Released) => (Some(Done), self.newest),
-            Some(FencedRet::Refused) => (Some(Refused), self.newest),
-            None => (None, self.newest),
+            Some(FencedRet::Released) => (Some(Done), self.last_token),
+            Some(FencedRet::Refused) => (Some(Refused), self.last_token),
+            None => (None, self.last_token),
         };
-        Some(FencedMutex { lock: self.lock.step(op, plain.as_ref())?, newest })
+        Some(FencedMutex { lock: self.lock.step(op, mutex_ret.as_ref())?, last_token })
     }
 
     fn is_read(_: &MutexOp, ret: Option<&FencedRet>) -> bool {
@@ -48,9 +48,9 @@ impl Model for FencedMutex {
     }
 
     fn legal(&self, op: &MutexOp) -> String {
-        match (op, self.newest) {
-            (MutexOp::Acquire(_), newest) if self.lock.0.is_none() && newest > i64::MIN => {
-                format!("no process held the lock, and the last token was {newest}")
+        match (op, self.last_token) {
+            (MutexOp::Acquire(_), last_token) if self.lock.0.is_none() && last_token > i64::MIN => {
+                format!("no process held the lock, and the last token was {last_token}")
             }
             _ => self.lock.legal(op),
         }
@@ -62,23 +62,25 @@ impl Model for FencedMutex {
 pub struct FencedMutexSpec;
 
 /// The same lock without its tokens.
-const PLAIN: MutexSpec = MutexSpec { owners: true };
+const UNFENCED: MutexSpec = MutexSpec { owners: true };
 
 impl Specification for FencedMutexSpec {
     type Model = FencedMutex;
 
     fn initial(&self) -> FencedMutex {
-        FencedMutex { lock: PLAIN.initial(), newest: i64::MIN }
+        FencedMutex { lock: UNFENCED.initial(), last_token: i64::MIN }
     }
 
-    fn decode(&self, operation: &Operation<'_>) -> Result<Option<Asked<FencedMutex>>, Undecodable> {
-        let Some((op, _)) = PLAIN.decode(operation)? else { return Ok(None) };
+    fn decode(&self, operation: &Operation<'_>) -> Result<Option<DecodedOp<FencedMutex>>, Undecodable> {
+        let Some((op, _)) = UNFENCED.decode(operation)? else { return Ok(None) };
         let ret = match (op, operation.outcome()) {
             (_, Outcome::Fail | Outcome::Info) => None,
-            (_, Outcome::Ok(answer)) if answer.as_refused().is_some() => Some(FencedRet::Refused),
+            (_, Outcome::Ok(response)) if response.as_refused().is_some() => Some(FencedRet::Refused),
             (MutexOp::Release(_), Outcome::Ok(_)) => Some(FencedRet::Released),
-            (MutexOp::Acquire(_), Outcome::Ok(answer)) => {
-                let token = answer.as_int().ok_or_else(|| Undecodable::shape(operation, answer, "an integer token"))?;
+            (MutexOp::Acquire(_), Outcome::Ok(response)) => {
+                let token = response
+                    .as_int()
+                    .ok_or_else(|| Undecodable::wrong_shape(operation, response, "an integer token"))?;
                 Some(FencedRet::Granted(token))
             }
         };
@@ -90,17 +92,17 @@ impl Specification for FencedMutexSpec {
     }
 
     fn classify(&self, operations: &[Operation<'_>], evidence: &Evidence) -> Option<Finding> {
-        Some(Finding::of_rendered(Box::new(locks::classify(operations, evidence)?), evidence.clone()))
+        Some(Finding::from_rendered_evidence(Box::new(locks::classify(operations, evidence)?), evidence.clone()))
     }
 
     fn say(&self, op: &MutexOp, ret: Option<&FencedRet>) -> String {
         let (MutexOp::Acquire(process) | MutexOp::Release(process)) = op;
-        let asked = if matches!(op, MutexOp::Acquire(_)) { "acquire" } else { "release" };
+        let op_name = if matches!(op, MutexOp::Acquire(_)) { "acquire" } else { "release" };
         match ret {
-            Some(FencedRet::Granted(token)) => format!("{asked} by process {process}, token {token}"),
-            Some(FencedRet::Released) => format!("{asked} by process {process}"),
-            Some(FencedRet::Refused) => format!("{asked} by process {process}, refused"),
-            None => format!("{asked} by process {process} (outcome unknown)"),
+            Some(FencedRet::Granted(token)) => format!("{op_name} by process {process}, token {token}"),
+            Some(FencedRet::Released) => format!("{op_name} by process {process}"),
+            Some(FencedRet::Refused) => format!("{op_name} by process {process}, refused"),
+            None => format!("{op_name} by process {process} (outcome unknown)"),
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{Asked, Calls, Model, Specification, Undecodable};
+use super::{Calls, DecodedOp, Model, Specification, Undecodable};
 use crate::{Operation, Outcome, Value};
 
 /// The string under the key.
@@ -61,22 +61,22 @@ impl Specification for KvSpec {
         Entry(self.initial.clone())
     }
 
-    fn decode(&self, operation: &Operation<'_>) -> Result<Option<Asked<Entry>>, Undecodable> {
+    fn decode(&self, operation: &Operation<'_>) -> Result<Option<DecodedOp<Entry>>, Undecodable> {
         let text = |value: &Value| match value {
             Value::Text(text) => Ok(text.clone()),
-            other => Err(Undecodable::shape(operation, other, "a string")),
+            other => Err(Undecodable::wrong_shape(operation, other, "a string")),
         };
-        let given = &operation.invocation.value;
-        let answer = match operation.outcome() {
-            Outcome::Ok(answer) => Some(answer),
+        let argument = &operation.invocation.value;
+        let response = match operation.outcome() {
+            Outcome::Ok(response) => Some(response),
             Outcome::Fail | Outcome::Info => None,
         };
-        match (operation.f(), answer) {
+        match (operation.f(), response) {
             ("get", None) => Ok(None),
-            ("get", Some(answer)) => Ok(Some((KvOp::Get, Some(Some(text(answer)?))))),
-            ("put", answer) => Ok(Some((KvOp::Put(text(given)?), answer.map(|_| None)))),
-            ("append", answer) => Ok(Some((KvOp::Append(text(given)?), answer.map(|_| None)))),
-            _ => Err(Undecodable::unknown(operation, "get, put, append")),
+            ("get", Some(response)) => Ok(Some((KvOp::Get, Some(Some(text(response)?))))),
+            ("put", response) => Ok(Some((KvOp::Put(text(argument)?), response.map(|_| None)))),
+            ("append", response) => Ok(Some((KvOp::Append(text(argument)?), response.map(|_| None)))),
+            _ => Err(Undecodable::unknown_operation(operation, "get, put, append")),
         }
     }
 
@@ -97,13 +97,13 @@ impl Specification for KvSpec {
 
     /// Where strings are only appended: a pending append that is in no string that was got.
     fn needless(&self, calls: &Calls<Entry>) -> Vec<bool> {
-        let got = |text: &Arc<str>| {
-            calls.iter().any(|call| matches!(&call.ret_value, Some(Some(seen)) if seen.contains(&**text)))
+        let was_read = |text: &Arc<str>| {
+            calls.iter().any(|call| matches!(&call.ret_value, Some(Some(result)) if result.contains(&**text)))
         };
-        let unseen = |op: &KvOp| match op {
-            KvOp::Append(text) | KvOp::Put(text) => !text.is_empty() && !got(text),
+        let is_unobserved = |op: &KvOp| match op {
+            KvOp::Append(text) | KvOp::Put(text) => !text.is_empty() && !was_read(text),
             KvOp::Get => true,
         };
-        calls.iter().map(|call| call.is_pending() && unseen(&call.op)).collect()
+        calls.iter().map(|call| call.is_pending() && is_unobserved(&call.op)).collect()
     }
 }

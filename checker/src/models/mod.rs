@@ -19,12 +19,14 @@ use std::fmt::Debug;
 use std::hash::Hash;
 
 pub use call::{Call, PENDING};
-pub use near_linear::{Decided, KnownObject, RegisterStep};
+pub use near_linear::{Decision, KnownObject, RegisterStep};
 pub use register::{NilReads, RegisterSpec};
 
 #[doc(hidden)]
 pub use crate::compat::models_aliases::*;
 
+#[doc(hidden)]
+pub use crate::compat::in_models::*;
 use crate::finding::Finding;
 use crate::{Evidence, Operation, Value};
 
@@ -53,7 +55,7 @@ pub trait Model: Clone + Eq + Hash + Debug + Send + Sync {
 }
 
 /// An operation in a model's words: what was asked, and the answer if there was one.
-pub type Asked<M> = (<M as Model>::Op, Option<<M as Model>::Ret>);
+pub type DecodedOp<M> = (<M as Model>::Op, Option<<M as Model>::Ret>);
 
 /// A model's calls.
 pub type Calls<M> = [Call<<M as Model>::Op, <M as Model>::Ret>];
@@ -113,7 +115,7 @@ pub trait Specification: Send + Sync {
 
     /// The operation in the model's words; `None` if it can be left out because it neither changed nor showed anything.
     /// Failed operations are never passed.
-    fn decode(&self, operation: &Operation<'_>) -> Result<Option<Asked<Self::Model>>, Undecodable>;
+    fn decode(&self, operation: &Operation<'_>) -> Result<Option<DecodedOp<Self::Model>>, Undecodable>;
 
     /// The object that an operation is about: histories are checked object by object (locality, section 3.1). It is read
     /// from the invocation: the completion is not known yet.
@@ -163,7 +165,7 @@ pub trait Specification: Send + Sync {
     }
 
     /// What a decision procedure of your own says of any other object; `None` leaves these calls to the general engine.
-    fn near_linear(&self, _calls: &Calls<Self::Model>) -> Option<Decided> {
+    fn near_linear(&self, _calls: &Calls<Self::Model>) -> Option<Decision> {
         None
     }
 
@@ -207,11 +209,15 @@ pub enum Undecodable {
 }
 
 impl Undecodable {
-    pub(crate) fn unknown(operation: &Operation<'_>, known: &'static str) -> Undecodable {
-        Undecodable::UnknownF { index: operation.index(), f: operation.f().escape_debug().to_string(), known }
+    pub(crate) fn unknown_operation(operation: &Operation<'_>, supported: &'static str) -> Undecodable {
+        Undecodable::UnknownF {
+            index: operation.index(),
+            f: operation.f().escape_debug().to_string(),
+            known: supported,
+        }
     }
 
-    pub(crate) fn shape(operation: &Operation<'_>, value: &Value, expected: &'static str) -> Undecodable {
+    pub(crate) fn wrong_shape(operation: &Operation<'_>, value: &Value, expected: &'static str) -> Undecodable {
         let index = operation.index();
         Undecodable::Shape { index, f: operation.f().escape_debug().to_string(), value: value.to_string(), expected }
     }

@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::{Asked, Model, Specification, Undecodable};
+use super::{DecodedOp, Model, Specification, Undecodable};
+#[doc(hidden)]
+pub use crate::compat::in_models_multi_register::*;
 use crate::{Operation, Outcome, Value};
 
 /// The value of each register.
@@ -12,7 +14,7 @@ pub struct Registers(pub Arc<BTreeMap<Value, Value>>);
 
 /// One step of a transaction.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum Micro {
+pub enum MicroOp {
     /// Read a register; the value that was read, if it is known.
     Read(Value, Option<Value>),
     /// Write a register.
@@ -21,17 +23,17 @@ pub enum Micro {
 
 impl Model for Registers {
     /// What was asked. The values read are in the answer.
-    type Op = Arc<[Micro]>;
+    type Op = Arc<[MicroOp]>;
     /// The same with the values read.
-    type Ret = Arc<[Micro]>;
+    type Ret = Arc<[MicroOp]>;
 
     fn step(&self, op: &Self::Op, ret: Option<&Self::Ret>) -> Option<Registers> {
         let mut values = self.0.clone();
-        for micro in ret.unwrap_or(op).iter() {
-            match micro {
-                Micro::Read(key, Some(value)) if values.get(key).unwrap_or(&Value::Nil) != value => return None,
-                Micro::Read(..) => {}
-                Micro::Write(key, value) => {
+        for micro_op in ret.unwrap_or(op).iter() {
+            match micro_op {
+                MicroOp::Read(key, Some(value)) if values.get(key).unwrap_or(&Value::Nil) != value => return None,
+                MicroOp::Read(..) => {}
+                MicroOp::Write(key, value) => {
                     if values.get(key) != Some(value) {
                         Arc::make_mut(&mut values).insert(key.clone(), value.clone());
                     }
@@ -42,13 +44,13 @@ impl Model for Registers {
     }
 
     fn is_read(op: &Self::Op, _: Option<&Self::Ret>) -> bool {
-        op.iter().all(|micro| matches!(micro, Micro::Read(..)))
+        op.iter().all(|micro_op| matches!(micro_op, MicroOp::Read(..)))
     }
 
     fn legal(&self, op: &Self::Op) -> String {
-        let reads = op.iter().filter_map(|micro| match micro {
-            Micro::Read(key, _) => Some((key.clone(), self.0.get(key).cloned().unwrap_or_default())),
-            Micro::Write(..) => None,
+        let reads = op.iter().filter_map(|micro_op| match micro_op {
+            MicroOp::Read(key, _) => Some((key.clone(), self.0.get(key).cloned().unwrap_or_default())),
+            MicroOp::Write(..) => None,
         });
         Value::map(reads).to_string()
     }
@@ -65,22 +67,23 @@ pub struct MultiRegisterSpec {
     pub initial: BTreeMap<Value, Value>,
 }
 
-fn micros(operation: &Operation<'_>, value: &Value) -> Result<Arc<[Micro]>, Undecodable> {
-    let bad = || Undecodable::shape(operation, value, "a list of [\"read\" key value] and [\"write\" key value]");
-    let micro = |item: &Value| -> Option<Micro> {
+fn parse_micro_ops(operation: &Operation<'_>, value: &Value) -> Result<Arc<[MicroOp]>, Undecodable> {
+    let shape_error =
+        || Undecodable::wrong_shape(operation, value, "a list of [\"read\" key value] and [\"write\" key value]");
+    let parse_micro_op = |item: &Value| -> Option<MicroOp> {
         match item.as_list()? {
             [f, key, rest @ ..] if rest.len() < 2 => {
                 let value = rest.first();
                 match f.as_text()? {
-                    "read" | "r" => Some(Micro::Read(key.clone(), value.filter(|value| !value.is_nil()).cloned())),
-                    "write" | "w" => Some(Micro::Write(key.clone(), value?.clone())),
+                    "read" | "r" => Some(MicroOp::Read(key.clone(), value.filter(|value| !value.is_nil()).cloned())),
+                    "write" | "w" => Some(MicroOp::Write(key.clone(), value?.clone())),
                     _ => None,
                 }
             }
             _ => None,
         }
     };
-    value.as_list().ok_or_else(bad)?.iter().map(|item| micro(item).ok_or_else(bad)).collect()
+    value.as_list().ok_or_else(shape_error)?.iter().map(|item| parse_micro_op(item).ok_or_else(shape_error)).collect()
 }
 
 impl Specification for MultiRegisterSpec {
@@ -90,29 +93,29 @@ impl Specification for MultiRegisterSpec {
         Registers(Arc::new(self.initial.clone()))
     }
 
-    fn decode(&self, operation: &Operation<'_>) -> Result<Option<Asked<Registers>>, Undecodable> {
+    fn decode(&self, operation: &Operation<'_>) -> Result<Option<DecodedOp<Registers>>, Undecodable> {
         if operation.f() != "txn" {
-            return Err(Undecodable::unknown(operation, "txn"));
+            return Err(Undecodable::unknown_operation(operation, "txn"));
         }
-        let op = micros(operation, &operation.invocation.value)?;
+        let op = parse_micro_ops(operation, &operation.invocation.value)?;
         match operation.outcome() {
-            Outcome::Ok(answer) => Ok(Some((op, Some(micros(operation, answer)?)))),
+            Outcome::Ok(response) => Ok(Some((op, Some(parse_micro_ops(operation, response)?)))),
             Outcome::Fail | Outcome::Info if Registers::is_read(&op, None) => Ok(None),
             Outcome::Fail | Outcome::Info => Ok(Some((op, None))),
         }
     }
 
-    fn tests(&self, _: &Arc<[Micro]>, ret: Option<&Arc<[Micro]>>) -> bool {
-        ret.is_some_and(|ret| ret.iter().any(|micro| matches!(micro, Micro::Read(_, Some(_)))))
+    fn tests(&self, _: &Arc<[MicroOp]>, ret: Option<&Arc<[MicroOp]>>) -> bool {
+        ret.is_some_and(|ret| ret.iter().any(|micro_op| matches!(micro_op, MicroOp::Read(_, Some(_)))))
     }
 
-    fn say(&self, op: &Arc<[Micro]>, ret: Option<&Arc<[Micro]>>) -> String {
-        let words = ret.unwrap_or(op).iter().map(|micro| match micro {
-            Micro::Read(key, Some(value)) => format!("read {key} {value}"),
-            Micro::Read(key, None) => format!("read {key}"),
-            Micro::Write(key, value) => format!("write {key} {value}"),
+    fn say(&self, op: &Arc<[MicroOp]>, ret: Option<&Arc<[MicroOp]>>) -> String {
+        let description = ret.unwrap_or(op).iter().map(|micro_op| match micro_op {
+            MicroOp::Read(key, Some(value)) => format!("read {key} {value}"),
+            MicroOp::Read(key, None) => format!("read {key}"),
+            MicroOp::Write(key, value) => format!("write {key} {value}"),
         });
-        let words = words.collect::<Vec<_>>().join(", ");
-        if ret.is_some() { format!("({words})") } else { format!("({words}; outcome unknown)") }
+        let description = description.collect::<Vec<_>>().join(", ");
+        if ret.is_some() { format!("({description})") } else { format!("({description}; outcome unknown)") }
     }
 }

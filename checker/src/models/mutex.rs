@@ -1,6 +1,6 @@
 //! A lock: `acquire` and `release`. Knossos' has no owner, so that anybody may release it; ours knows who holds it.
 
-use super::{Asked, Model, Specification, Undecodable};
+use super::{DecodedOp, Model, Specification, Undecodable};
 use crate::finding::{Finding, locks};
 use crate::{Evidence, Operation, Outcome};
 
@@ -31,13 +31,13 @@ impl Model for Mutex {
     type Ret = MutexRet;
 
     fn step(&self, op: &MutexOp, ret: Option<&MutexRet>) -> Option<Mutex> {
-        let (fits, then) = match op {
+        let (is_allowed, next_holder) = match op {
             MutexOp::Acquire(process) => (self.0.is_none(), Some(*process)),
             MutexOp::Release(process) => (self.0 == Some(*process), None),
         };
         match ret {
-            Some(MutexRet::Refused) => (!fits).then_some(*self),
-            _ => fits.then_some(Mutex(then)),
+            Some(MutexRet::Refused) => (!is_allowed).then_some(*self),
+            _ => is_allowed.then_some(Mutex(next_holder)),
         }
     }
 
@@ -71,16 +71,16 @@ impl Specification for MutexSpec {
     }
 
     /// A lock with owners may stand in one history with what it guards.
-    fn decode(&self, operation: &Operation<'_>) -> Result<Option<Asked<Mutex>>, Undecodable> {
+    fn decode(&self, operation: &Operation<'_>) -> Result<Option<DecodedOp<Mutex>>, Undecodable> {
         let process = if self.owners { operation.process() } else { 0 };
         let op = match operation.f() {
             "acquire" => MutexOp::Acquire(process),
             "release" => MutexOp::Release(process),
             "create" | "delete" | "read" | "retarget" | "write" if self.owners => return Ok(None),
-            _ => return Err(Undecodable::unknown(operation, "acquire, release")),
+            _ => return Err(Undecodable::unknown_operation(operation, "acquire, release")),
         };
         let ret = match operation.outcome() {
-            Outcome::Ok(answer) if answer.as_refused().is_some() => Some(MutexRet::Refused),
+            Outcome::Ok(response) if response.as_refused().is_some() => Some(MutexRet::Refused),
             Outcome::Ok(_) => Some(MutexRet::Done),
             Outcome::Fail | Outcome::Info => None,
         };
@@ -95,20 +95,20 @@ impl Specification for MutexSpec {
         if !self.owners {
             return None;
         }
-        Some(Finding::of_rendered(Box::new(locks::classify(operations, evidence)?), evidence.clone()))
+        Some(Finding::from_rendered_evidence(Box::new(locks::classify(operations, evidence)?), evidence.clone()))
     }
 
     fn say(&self, op: &MutexOp, ret: Option<&MutexRet>) -> String {
-        let asked = match op {
+        let request = match op {
             MutexOp::Acquire(process) if self.owners => format!("acquire by process {process}"),
             MutexOp::Release(process) if self.owners => format!("release by process {process}"),
             MutexOp::Acquire(_) => "acquire".to_owned(),
             MutexOp::Release(_) => "release".to_owned(),
         };
         match ret {
-            Some(MutexRet::Done) => asked,
-            Some(MutexRet::Refused) => format!("{asked}, refused"),
-            None => format!("{asked} (outcome unknown)"),
+            Some(MutexRet::Done) => request,
+            Some(MutexRet::Refused) => format!("{request}, refused"),
+            None => format!("{request} (outcome unknown)"),
         }
     }
 }

@@ -41,7 +41,7 @@ pub enum KnownObject<'c> {
 
 /// What a near-linear engine found. Calls are named by their positions.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Decided {
+pub enum Decision {
     /// A legal order exists.
     Linearizable,
     /// These calls, ascending, already contradict each other.
@@ -53,12 +53,12 @@ pub enum Decided {
     },
 }
 
-impl Decided {
+impl Decision {
     /// A contradiction between these calls, in any order.
-    pub(crate) fn not(why: &'static str, calls: impl IntoIterator<Item = usize>) -> Decided {
+    pub(crate) fn violation(why: &'static str, calls: impl IntoIterator<Item = usize>) -> Decision {
         let mut calls: Vec<usize> = calls.into_iter().collect();
         calls.sort_unstable();
         calls.dedup();
-        Decided::Not { why, calls }
+        Decision::Not { why, calls }
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::{Asked, Calls, KnownObject, Model, Specification, Undecodable};
+use super::{Calls, DecodedOp, KnownObject, Model, Specification, Undecodable};
 use crate::{Operation, Outcome, Value};
 
 /// The values in the queue: the oldest first, or sorted if the queue keeps no order.
@@ -43,7 +43,7 @@ impl QueueRet {
 }
 
 impl Queue {
-    fn with(&self, change: impl FnOnce(&mut Vec<Value>)) -> Queue {
+    fn with_change(&self, change: impl FnOnce(&mut Vec<Value>)) -> Queue {
         let mut values = self.values.clone();
         change(Arc::make_mut(&mut values));
         Queue { values, ordered: self.ordered }
@@ -56,22 +56,24 @@ impl Model for Queue {
 
     fn step(&self, op: &QueueOp, ret: Option<&QueueRet>) -> Option<Queue> {
         match (op, ret) {
-            (QueueOp::Enqueue(value), _) => Some(self.with(|values| {
-                let at = if self.ordered { values.len() } else { values.partition_point(|other| other < value) };
-                values.insert(at, value.clone());
+            (QueueOp::Enqueue(value), _) => Some(self.with_change(|values| {
+                let index = if self.ordered { values.len() } else { values.partition_point(|other| other < value) };
+                values.insert(index, value.clone());
             })),
             (QueueOp::Dequeue, Some(QueueRet::Empty)) => self.values.is_empty().then(|| self.clone()),
             (QueueOp::Dequeue, Some(QueueRet::Value(value))) => {
-                let at = if self.ordered {
+                let index = if self.ordered {
                     (self.values.first() == Some(value)).then_some(0)
                 } else {
                     self.values.binary_search(value).ok()
                 }?;
-                Some(self.with(|values| drop(values.remove(at))))
+                Some(self.with_change(|values| drop(values.remove(index))))
             }
             // Which value an unanswered dequeue took from an unordered queue is unknown. It matters only to an answer that the
             // queue is empty, and before that one all values have to go: so the first is as good as any.
-            (QueueOp::Dequeue, _) => (!self.values.is_empty()).then(|| self.with(|values| drop(values.remove(0)))),
+            (QueueOp::Dequeue, _) => {
+                (!self.values.is_empty()).then(|| self.with_change(|values| drop(values.remove(0))))
+            }
         }
     }
 
@@ -106,25 +108,25 @@ impl Specification for QueueSpec {
         Queue { values: Arc::default(), ordered: self.ordered }
     }
 
-    fn decode(&self, operation: &Operation<'_>) -> Result<Option<Asked<Queue>>, Undecodable> {
-        let answer = match operation.outcome() {
-            Outcome::Ok(answer) => Some(answer),
+    fn decode(&self, operation: &Operation<'_>) -> Result<Option<DecodedOp<Queue>>, Undecodable> {
+        let response = match operation.outcome() {
+            Outcome::Ok(response) => Some(response),
             Outcome::Fail | Outcome::Info => None,
         };
         match operation.f() {
-            "enqueue" if answer.is_some_and(|answer| answer.as_refused().is_some()) => Ok(None),
+            "enqueue" if response.is_some_and(|response| response.as_refused().is_some()) => Ok(None),
             "enqueue" => {
                 let op = QueueOp::Enqueue(operation.invocation.value.clone());
-                Ok(Some((op, answer.map(|_| QueueRet::Done))))
+                Ok(Some((op, response.map(|_| QueueRet::Done))))
             }
             "dequeue" => {
-                let ret = answer.map(|answer| match answer {
+                let ret = response.map(|response| match response {
                     Value::Nil => QueueRet::Empty,
                     value => QueueRet::Value(value.clone()),
                 });
                 Ok(Some((QueueOp::Dequeue, ret)))
             }
-            _ => Err(Undecodable::unknown(operation, "enqueue, dequeue")),
+            _ => Err(Undecodable::unknown_operation(operation, "enqueue, dequeue")),
         }
     }
 
@@ -148,13 +150,14 @@ impl Specification for QueueSpec {
 
     /// A pending enqueue of a value that nobody got; and, of an unordered queue that nobody found empty, any pending dequeue.
     fn needless(&self, calls: &Calls<Queue>) -> Vec<bool> {
-        let empty = calls.iter().any(|call| call.ret_value == Some(QueueRet::Empty));
-        let got: BTreeSet<&Value> = calls.iter().filter_map(|call| call.ret_value.as_ref()?.value()).collect();
-        let needless = |op: &QueueOp| match op {
-            QueueOp::Enqueue(value) => !got.contains(value),
-            QueueOp::Dequeue => !self.ordered && !empty,
+        let was_found_empty = calls.iter().any(|call| call.ret_value == Some(QueueRet::Empty));
+        let dequeued_values: BTreeSet<&Value> =
+            calls.iter().filter_map(|call| call.ret_value.as_ref()?.value()).collect();
+        let is_skippable = |op: &QueueOp| match op {
+            QueueOp::Enqueue(value) => !dequeued_values.contains(value),
+            QueueOp::Dequeue => !self.ordered && !was_found_empty,
         };
-        calls.iter().map(|call| call.is_pending() && needless(&call.op)).collect()
+        calls.iter().map(|call| call.is_pending() && is_skippable(&call.op)).collect()
     }
 
     /// All that put a value in together with all that took it out; not while a dequeue that never returned may have

@@ -2,7 +2,7 @@
 //! Hazelcast).
 
 use super::mutex::{MutexOp, MutexRet, MutexSpec};
-use super::{Asked, Model, Specification, Undecodable};
+use super::{DecodedOp, Model, Specification, Undecodable};
 use crate::Operation;
 
 /// Who holds the lock, and how many times.
@@ -14,17 +14,19 @@ impl Model for ReentrantMutex {
     type Ret = MutexRet;
 
     fn step(&self, op: &MutexOp, ret: Option<&MutexRet>) -> Option<ReentrantMutex> {
-        let then = match (op, self.0) {
+        let next_state = match (op, self.0) {
             (MutexOp::Acquire(process), None) => Some(Some((*process, 1))),
-            (MutexOp::Acquire(process), Some((holder, times))) if holder == *process => Some(Some((holder, times + 1))),
-            (MutexOp::Release(process), Some((holder, times))) if holder == *process => {
-                Some((times > 1).then_some((holder, times - 1)))
+            (MutexOp::Acquire(process), Some((holder, hold_count))) if holder == *process => {
+                Some(Some((holder, hold_count + 1)))
+            }
+            (MutexOp::Release(process), Some((holder, hold_count))) if holder == *process => {
+                Some((hold_count > 1).then_some((holder, hold_count - 1)))
             }
             _ => None,
         };
         match ret {
-            Some(MutexRet::Refused) => then.is_none().then_some(*self),
-            _ => then.map(ReentrantMutex),
+            Some(MutexRet::Refused) => next_state.is_none().then_some(*self),
+            _ => next_state.map(ReentrantMutex),
         }
     }
 
@@ -36,7 +38,7 @@ impl Model for ReentrantMutex {
         match self.0 {
             None => "no process held the lock".to_owned(),
             Some((holder, 1)) => format!("process {holder} held the lock"),
-            Some((holder, times)) => format!("process {holder} held the lock {times} times"),
+            Some((holder, hold_count)) => format!("process {holder} held the lock {hold_count} times"),
         }
     }
 }
@@ -46,7 +48,7 @@ impl Model for ReentrantMutex {
 pub struct ReentrantMutexSpec;
 
 /// As of a lock that knows its owners.
-const OWNED: MutexSpec = MutexSpec { owners: true };
+const OWNED_MUTEX: MutexSpec = MutexSpec { owners: true };
 
 impl Specification for ReentrantMutexSpec {
     type Model = ReentrantMutex;
@@ -55,8 +57,8 @@ impl Specification for ReentrantMutexSpec {
         ReentrantMutex(None)
     }
 
-    fn decode(&self, operation: &Operation<'_>) -> Result<Option<Asked<ReentrantMutex>>, Undecodable> {
-        OWNED.decode(operation)
+    fn decode(&self, operation: &Operation<'_>) -> Result<Option<DecodedOp<ReentrantMutex>>, Undecodable> {
+        OWNED_MUTEX.decode(operation)
     }
 
     fn tests(&self, _: &MutexOp, ret: Option<&MutexRet>) -> bool {
@@ -64,6 +66,6 @@ impl Specification for ReentrantMutexSpec {
     }
 
     fn say(&self, op: &MutexOp, ret: Option<&MutexRet>) -> String {
-        OWNED.say(op, ret)
+        OWNED_MUTEX.say(op, ret)
     }
 }

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{Asked, Calls, Model, RegisterStep, Specification, Undecodable};
+use super::{Calls, DecodedOp, Model, RegisterStep, Specification, Undecodable};
 use crate::finding::{Finding, registers};
 use crate::{Evidence, Operation, Outcome, Value};
 
@@ -49,7 +49,7 @@ impl Model for Register {
     type Ret = RegisterRet;
 
     fn step(&self, op: &RegisterOp, ret: Option<&RegisterRet>) -> Option<Register> {
-        let fits = match (op, ret) {
+        let is_allowed = match (op, ret) {
             (RegisterOp::Cas(old, _), Some(RegisterRet::Refused(current))) => {
                 return (current == &self.0 && current != old).then(|| self.clone());
             }
@@ -62,7 +62,7 @@ impl Model for Register {
             (RegisterOp::Create(new), _) => self.0.is_nil() || self.0 == *new,
             (RegisterOp::Delete, _) => !self.0.is_nil(),
         };
-        fits.then(|| Register(op.writes().cloned().unwrap_or_else(|| self.0.clone())))
+        is_allowed.then(|| Register(op.written_value().cloned().unwrap_or_else(|| self.0.clone())))
     }
 
     fn is_read(op: &RegisterOp, ret: Option<&RegisterRet>) -> bool {
@@ -79,7 +79,7 @@ impl Model for Register {
 
 impl RegisterOp {
     /// The value that it leaves behind if it takes effect.
-    pub(crate) fn writes(&self) -> Option<&Value> {
+    pub(crate) fn written_value(&self) -> Option<&Value> {
         match self {
             RegisterOp::Read => None,
             RegisterOp::Write(new) | RegisterOp::Cas(_, new) | RegisterOp::Claim(new) | RegisterOp::Create(new) => {
@@ -90,7 +90,7 @@ impl RegisterOp {
     }
 
     /// The value that the register held, as this operation shows it.
-    pub(crate) fn observes<'a>(&'a self, ret: Option<&'a RegisterRet>) -> Option<&'a Value> {
+    pub(crate) fn observed_value<'a>(&'a self, ret: Option<&'a RegisterRet>) -> Option<&'a Value> {
         match (self, ret) {
             (_, Some(RegisterRet::Value(value) | RegisterRet::Refused(value))) => Some(value),
             (RegisterOp::Cas(old, _), _) => Some(old),
@@ -100,12 +100,12 @@ impl RegisterOp {
     }
 
     /// All values that the register may have held for this operation to be answered so.
-    fn expects<'a>(&'a self, ret: Option<&'a RegisterRet>) -> impl Iterator<Item = &'a Value> {
-        let its_own = match (self, ret) {
+    fn expected_values<'a>(&'a self, ret: Option<&'a RegisterRet>) -> impl Iterator<Item = &'a Value> {
+        let created_value = match (self, ret) {
             (RegisterOp::Create(new), None | Some(RegisterRet::Done)) => Some(new),
             _ => None,
         };
-        self.observes(ret).into_iter().chain(its_own)
+        self.observed_value(ret).into_iter().chain(created_value)
     }
 }
 
@@ -143,7 +143,7 @@ impl RegisterSpec {
         }
         match value.as_list() {
             Some([_, value]) => Ok(value),
-            _ => Err(Undecodable::shape(operation, value, "a tuple [key value]")),
+            _ => Err(Undecodable::wrong_shape(operation, value, "a tuple [key value]")),
         }
     }
 }
@@ -151,7 +151,7 @@ impl RegisterSpec {
 /// The name of a delete that also succeeds on an empty register.
 pub(crate) const CLEAR: &str = "clear";
 
-const KNOWN: &str = "read, write, cas, claim, create, delete";
+const SUPPORTED_OPERATIONS: &str = "read, write, cas, claim, create, delete";
 
 impl Specification for RegisterSpec {
     type Model = Register;
@@ -168,34 +168,34 @@ impl Specification for RegisterSpec {
         operation.invocation.value.as_list().and_then(<[Value]>::first).unwrap_or(key)
     }
 
-    fn decode(&self, operation: &Operation<'_>) -> Result<Option<Asked<Register>>, Undecodable> {
-        let given = &operation.invocation.value;
-        let answer = match operation.outcome() {
-            Outcome::Ok(answer) => Some(answer),
+    fn decode(&self, operation: &Operation<'_>) -> Result<Option<DecodedOp<Register>>, Undecodable> {
+        let argument = &operation.invocation.value;
+        let response = match operation.outcome() {
+            Outcome::Ok(response) => Some(response),
             Outcome::Fail | Outcome::Info => None,
         };
-        let refusal = answer.and_then(Value::as_refused);
+        let refusal = response.and_then(Value::as_refused);
         if operation.f() == "read" {
-            let Some(answer) = answer else { return Ok(None) };
-            let value = refusal.map_or_else(|| self.untuple(operation, answer), Ok)?;
+            let Some(response) = response else { return Ok(None) };
+            let value = refusal.map_or_else(|| self.untuple(operation, response), Ok)?;
             let unknown = value.is_nil() && self.nil_reads == NilReads::Unknown;
             let read = || (RegisterOp::Read, Some(RegisterRet::Value(value.clone())));
             return Ok((!unknown).then(read));
         }
-        let given = self.untuple(operation, given)?;
+        let argument = self.untuple(operation, argument)?;
         let op = match operation.f() {
-            "write" => RegisterOp::Write(given.clone()),
-            "cas" => match given.as_list() {
+            "write" => RegisterOp::Write(argument.clone()),
+            "cas" => match argument.as_list() {
                 Some([old, new]) => RegisterOp::Cas(old.clone(), new.clone()),
-                _ => return Err(Undecodable::shape(operation, given, "a pair [old new]")),
+                _ => return Err(Undecodable::wrong_shape(operation, argument, "a pair [old new]")),
             },
-            "claim" => RegisterOp::Claim(given.clone()),
-            "create" => RegisterOp::Create(given.clone()),
+            "claim" => RegisterOp::Claim(argument.clone()),
+            "create" => RegisterOp::Create(argument.clone()),
             "delete" => RegisterOp::Delete,
             CLEAR => RegisterOp::Write(Value::Nil),
-            _ => return Err(Undecodable::unknown(operation, KNOWN)),
+            _ => return Err(Undecodable::unknown_operation(operation, SUPPORTED_OPERATIONS)),
         };
-        let ret = match (answer, refusal) {
+        let ret = match (response, refusal) {
             (None, _) => None,
             (_, Some(current)) => Some(RegisterRet::Refused(current.clone())),
             (Some(_), None) => Some(RegisterRet::Done),
@@ -204,15 +204,18 @@ impl Specification for RegisterSpec {
     }
 
     fn tests(&self, op: &RegisterOp, ret: Option<&RegisterRet>) -> bool {
-        ret.is_some() && (op.observes(ret).is_some() || *op == RegisterOp::Delete)
+        ret.is_some() && (op.observed_value(ret).is_some() || *op == RegisterOp::Delete)
     }
 
     fn classify(&self, operations: &[Operation<'_>], evidence: &Evidence) -> Option<Finding> {
-        Some(Finding::of_rendered(Box::new(registers::classify(self, operations, evidence)?), evidence.clone()))
+        Some(Finding::from_rendered_evidence(
+            Box::new(registers::classify(self, operations, evidence)?),
+            evidence.clone(),
+        ))
     }
 
     fn say(&self, op: &RegisterOp, ret: Option<&RegisterRet>) -> String {
-        let asked = match op {
+        let request = match op {
             RegisterOp::Read => "read".to_owned(),
             RegisterOp::Delete | RegisterOp::Write(Value::Nil) => "delete".to_owned(),
             RegisterOp::Write(new) => format!("write {new}"),
@@ -221,10 +224,10 @@ impl Specification for RegisterSpec {
             RegisterOp::Create(new) => format!("create {new}"),
         };
         match ret {
-            Some(RegisterRet::Done) => asked,
-            Some(RegisterRet::Value(value)) => format!("{asked} {value}"),
-            Some(RegisterRet::Refused(current)) => format!("{asked}, refused because the value is {current}"),
-            None => format!("{asked} (outcome unknown)"),
+            Some(RegisterRet::Done) => request,
+            Some(RegisterRet::Value(value)) => format!("{request} {value}"),
+            Some(RegisterRet::Refused(current)) => format!("{request}, refused because the value is {current}"),
+            None => format!("{request} (outcome unknown)"),
         }
     }
 
@@ -232,13 +235,13 @@ impl Specification for RegisterSpec {
         if *op == RegisterOp::Delete {
             return None;
         }
-        let from = op.observes(ret);
+        let from = op.observed_value(ret);
         if let (RegisterOp::Cas(old, _), Some(RegisterRet::Refused(current))) = (op, ret)
             && old == current
         {
             return None;
         }
-        let to = if Register::is_read(op, ret) { None } else { op.writes() };
+        let to = if Register::is_read(op, ret) { None } else { op.written_value() };
         Some(RegisterStep { from, to })
     }
 
@@ -246,16 +249,16 @@ impl Specification for RegisterSpec {
         if self.tuples {
             return None;
         }
-        let given = &operation.invocation.value;
-        let answer = match operation.outcome() {
+        let argument = &operation.invocation.value;
+        let response = match operation.outcome() {
             Outcome::Ok(Value::Map(_)) => return None,
-            Outcome::Ok(answer) => Some(answer),
+            Outcome::Ok(response) => Some(response),
             Outcome::Fail | Outcome::Info => None,
         };
-        match (operation.f(), answer, given) {
+        match (operation.f(), response, argument) {
             ("read", Some(Value::Nil), _) if self.nil_reads == NilReads::Unknown => None,
-            ("read", Some(answer), _) => Some(RegisterStep { from: Some(answer), to: None }),
-            ("write", ..) => Some(RegisterStep { from: None, to: Some(given) }),
+            ("read", Some(response), _) => Some(RegisterStep { from: Some(response), to: None }),
+            ("write", ..) => Some(RegisterStep { from: None, to: Some(argument) }),
             ("cas", _, Value::List(pair)) if pair.len() == 2 => {
                 Some(RegisterStep { from: Some(&pair[0]), to: Some(&pair[1]) })
             }
@@ -269,24 +272,24 @@ impl Specification for RegisterSpec {
 
     /// A pending write is needed only for a value that somebody saw or was content with, or that a needed operation expects.
     fn needless(&self, calls: &Calls<Register>) -> Vec<bool> {
-        let deletes = calls.iter().any(|call| call.op == RegisterOp::Delete);
-        let mut needless: Vec<bool> = calls.iter().map(|call| call.is_pending() && !deletes).collect();
-        let mut wanted: Vec<&Value> = Vec::new();
+        let has_deletes = calls.iter().any(|call| call.op == RegisterOp::Delete);
+        let mut skippable: Vec<bool> = calls.iter().map(|call| call.is_pending() && !has_deletes).collect();
+        let mut needed_values: Vec<&Value> = Vec::new();
         let mut writers: BTreeMap<&Value, Vec<usize>> = BTreeMap::new();
         for (i, call) in calls.iter().enumerate() {
-            if !needless[i] {
-                wanted.extend(call.op.expects(call.ret_value.as_ref()));
-            } else if let Some(value) = call.op.writes() {
+            if !skippable[i] {
+                needed_values.extend(call.op.expected_values(call.ret_value.as_ref()));
+            } else if let Some(value) = call.op.written_value() {
                 writers.entry(value).or_default().push(i);
             }
         }
-        while let Some(value) = wanted.pop() {
+        while let Some(value) = needed_values.pop() {
             for i in writers.remove(value).unwrap_or_default() {
-                needless[i] = false;
-                wanted.extend(calls[i].op.expects(None));
+                skippable[i] = false;
+                needed_values.extend(calls[i].op.expected_values(None));
             }
         }
-        needless
+        skippable
     }
 
     /// All that wrote a value together with all that saw it; compare-and-sets tie the values that they name.
@@ -294,18 +297,19 @@ impl Specification for RegisterSpec {
         if calls.iter().any(|call| call.op == RegisterOp::Delete) {
             return Vec::new();
         }
-        let mut ties = Ties::default();
+        let mut value_groups = UnionFind::default();
         for call in calls {
-            let written = if Register::is_read(&call.op, call.ret_value.as_ref()) { None } else { call.op.writes() };
-            if let (Some(from), Some(to)) = (call.op.observes(call.ret_value.as_ref()), written) {
-                ties.tie(from, to);
+            let written =
+                if Register::is_read(&call.op, call.ret_value.as_ref()) { None } else { call.op.written_value() };
+            if let (Some(from), Some(to)) = (call.op.observed_value(call.ret_value.as_ref()), written) {
+                value_groups.union(from, to);
             }
         }
         let mut bundles: BTreeMap<usize, Vec<usize>> = BTreeMap::new();
         for (i, call) in calls.iter().enumerate() {
-            let observed = call.op.observes(call.ret_value.as_ref());
-            if let Some(value) = observed.or_else(|| call.op.writes()) {
-                bundles.entry(ties.root(value)).or_default().push(i);
+            let observed = call.op.observed_value(call.ret_value.as_ref());
+            if let Some(value) = observed.or_else(|| call.op.written_value()) {
+                bundles.entry(value_groups.root(value)).or_default().push(i);
             }
         }
         bundles.into_values().collect()
@@ -314,17 +318,17 @@ impl Specification for RegisterSpec {
 
 /// Values tied into groups.
 #[derive(Default)]
-struct Ties<'v> {
+struct UnionFind<'v> {
     ids: BTreeMap<&'v Value, usize>,
     parents: Vec<usize>,
 }
 
-impl<'v> Ties<'v> {
+impl<'v> UnionFind<'v> {
     fn root(&mut self, value: &'v Value) -> usize {
-        let fresh = self.parents.len();
-        let mut id = *self.ids.entry(value).or_insert(fresh);
-        if id == fresh {
-            self.parents.push(fresh);
+        let next_id = self.parents.len();
+        let mut id = *self.ids.entry(value).or_insert(next_id);
+        if id == next_id {
+            self.parents.push(next_id);
         }
         while self.parents[id] != id {
             self.parents[id] = self.parents[self.parents[id]];
@@ -333,7 +337,7 @@ impl<'v> Ties<'v> {
         id
     }
 
-    fn tie(&mut self, a: &'v Value, b: &'v Value) {
+    fn union(&mut self, a: &'v Value, b: &'v Value) {
         let (a, b) = (self.root(a), self.root(b));
         self.parents[a.max(b)] = a.min(b);
     }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::{Asked, Calls, KnownObject, Model, Specification, Undecodable};
+use super::{Calls, DecodedOp, KnownObject, Model, Specification, Undecodable};
 use crate::{Operation, Outcome, Value};
 
 /// The elements. Shared, for a search holds many states that differ in one element.
@@ -72,24 +72,26 @@ impl Specification for SetSpec {
         GrowSet::default()
     }
 
-    fn decode(&self, operation: &Operation<'_>) -> Result<Option<Asked<GrowSet>>, Undecodable> {
-        let answer = match operation.outcome() {
-            Outcome::Ok(answer) => Some(answer),
+    fn decode(&self, operation: &Operation<'_>) -> Result<Option<DecodedOp<GrowSet>>, Undecodable> {
+        let response = match operation.outcome() {
+            Outcome::Ok(response) => Some(response),
             Outcome::Fail | Outcome::Info => None,
         };
-        match (operation.f(), answer) {
+        match (operation.f(), response) {
             ("read", None | Some(Value::Nil)) => Ok(None),
             ("read", Some(Value::List(elements))) => {
                 let set: BTreeSet<Value> = elements.iter().cloned().collect();
                 let is_set = set.len() == elements.len();
                 Ok(Some((SetOp::Read, Some(is_set.then(|| Arc::new(set))))))
             }
-            ("read", Some(other)) => Err(Undecodable::shape(operation, other, "a set or a list")),
-            ("add", Some(answer)) if answer.as_refused().is_some() => Ok(None),
-            ("add", answer) => Ok(Some((SetOp::Add(operation.invocation.value.clone()), answer.map(|_| None)))),
-            ("remove", Some(answer)) if answer.as_refused().is_some() => Ok(None),
-            ("remove", answer) => Ok(Some((SetOp::Remove(operation.invocation.value.clone()), answer.map(|_| None)))),
-            _ => Err(Undecodable::unknown(operation, "add, remove, read")),
+            ("read", Some(other)) => Err(Undecodable::wrong_shape(operation, other, "a set or a list")),
+            ("add", Some(response)) if response.as_refused().is_some() => Ok(None),
+            ("add", response) => Ok(Some((SetOp::Add(operation.invocation.value.clone()), response.map(|_| None)))),
+            ("remove", Some(response)) if response.as_refused().is_some() => Ok(None),
+            ("remove", response) => {
+                Ok(Some((SetOp::Remove(operation.invocation.value.clone()), response.map(|_| None))))
+            }
+            _ => Err(Undecodable::unknown_operation(operation, "add, remove, read")),
         }
     }
 
@@ -116,21 +118,21 @@ impl Specification for SetSpec {
 
     /// A pending addition of an element that nobody saw.
     fn needless(&self, calls: &Calls<GrowSet>) -> Vec<bool> {
-        let seen = seen(calls);
-        calls.iter().map(|call| call.is_pending() && unseen(&call.op, &seen)).collect()
+        let observed = observed_elements(calls);
+        calls.iter().map(|call| call.is_pending() && is_unobserved_add(&call.op, &observed)).collect()
     }
 
     /// Additions of elements that nobody saw.
     fn bundles(&self, calls: &Calls<GrowSet>) -> Vec<Vec<usize>> {
-        let seen = seen(calls);
-        (0..calls.len()).filter(|&i| unseen(&calls[i].op, &seen)).map(|i| vec![i]).collect()
+        let observed = observed_elements(calls);
+        (0..calls.len()).filter(|&i| is_unobserved_add(&calls[i].op, &observed)).map(|i| vec![i]).collect()
     }
 }
 
-fn seen(calls: &Calls<GrowSet>) -> BTreeSet<&Value> {
+fn observed_elements(calls: &Calls<GrowSet>) -> BTreeSet<&Value> {
     calls.iter().filter_map(|call| call.ret_value.as_ref()?.as_ref()).flat_map(|elements| elements.iter()).collect()
 }
 
-fn unseen(op: &SetOp, seen: &BTreeSet<&Value>) -> bool {
-    matches!(op, SetOp::Add(element) if !seen.contains(element))
+fn is_unobserved_add(op: &SetOp, observed: &BTreeSet<&Value>) -> bool {
+    matches!(op, SetOp::Add(element) if !observed.contains(element))
 }

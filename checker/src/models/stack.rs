@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::{Asked, Calls, KnownObject, Model, Specification, Undecodable};
+use super::{Calls, DecodedOp, KnownObject, Model, Specification, Undecodable};
 use crate::{Operation, Outcome, Value};
 
 /// The values in the stack, the youngest last.
@@ -40,14 +40,14 @@ impl StackRet {
 }
 
 impl Stack {
-    fn with(&self, change: impl FnOnce(&mut Vec<Value>)) -> Stack {
+    fn with_change(&self, change: impl FnOnce(&mut Vec<Value>)) -> Stack {
         let mut values = self.0.clone();
         change(Arc::make_mut(&mut values));
         Stack(values)
     }
 
-    fn popped(&self) -> Stack {
-        self.with(|values| drop(values.pop()))
+    fn without_top(&self) -> Stack {
+        self.with_change(|values| drop(values.pop()))
     }
 }
 
@@ -57,10 +57,10 @@ impl Model for Stack {
 
     fn step(&self, op: &StackOp, ret: Option<&StackRet>) -> Option<Stack> {
         match (op, ret) {
-            (StackOp::Push(value), _) => Some(self.with(|values| values.push(value.clone()))),
+            (StackOp::Push(value), _) => Some(self.with_change(|values| values.push(value.clone()))),
             (StackOp::Pop, Some(StackRet::Empty)) => self.0.is_empty().then(|| self.clone()),
-            (StackOp::Pop, Some(StackRet::Value(value))) => (self.0.last() == Some(value)).then(|| self.popped()),
-            (StackOp::Pop, _) => (!self.0.is_empty()).then(|| self.popped()),
+            (StackOp::Pop, Some(StackRet::Value(value))) => (self.0.last() == Some(value)).then(|| self.without_top()),
+            (StackOp::Pop, _) => (!self.0.is_empty()).then(|| self.without_top()),
         }
     }
 
@@ -88,25 +88,25 @@ impl Specification for StackSpec {
         Stack::default()
     }
 
-    fn decode(&self, operation: &Operation<'_>) -> Result<Option<Asked<Stack>>, Undecodable> {
-        let answer = match operation.outcome() {
-            Outcome::Ok(answer) => Some(answer),
+    fn decode(&self, operation: &Operation<'_>) -> Result<Option<DecodedOp<Stack>>, Undecodable> {
+        let response = match operation.outcome() {
+            Outcome::Ok(response) => Some(response),
             Outcome::Fail | Outcome::Info => None,
         };
         match operation.f() {
-            "push" if answer.is_some_and(|answer| answer.as_refused().is_some()) => Ok(None),
+            "push" if response.is_some_and(|response| response.as_refused().is_some()) => Ok(None),
             "push" => {
                 let op = StackOp::Push(operation.invocation.value.clone());
-                Ok(Some((op, answer.map(|_| StackRet::Done))))
+                Ok(Some((op, response.map(|_| StackRet::Done))))
             }
             "pop" => {
-                let ret = answer.map(|answer| match answer {
+                let ret = response.map(|response| match response {
                     Value::Nil => StackRet::Empty,
                     value => StackRet::Value(value.clone()),
                 });
                 Ok(Some((StackOp::Pop, ret)))
             }
-            _ => Err(Undecodable::unknown(operation, "push, pop")),
+            _ => Err(Undecodable::unknown_operation(operation, "push, pop")),
         }
     }
 
@@ -130,9 +130,10 @@ impl Specification for StackSpec {
 
     /// A pending push of a value that nobody got: what took it can only be a pending pop, which is left out with it.
     fn needless(&self, calls: &Calls<Stack>) -> Vec<bool> {
-        let got: BTreeSet<&Value> = calls.iter().filter_map(|call| call.ret_value.as_ref()?.value()).collect();
-        let needless = |op: &StackOp| matches!(op, StackOp::Push(value) if !got.contains(value));
-        calls.iter().map(|call| call.is_pending() && needless(&call.op)).collect()
+        let popped_values: BTreeSet<&Value> =
+            calls.iter().filter_map(|call| call.ret_value.as_ref()?.value()).collect();
+        let is_skippable = |op: &StackOp| matches!(op, StackOp::Push(value) if !popped_values.contains(value));
+        calls.iter().map(|call| call.is_pending() && is_skippable(&call.op)).collect()
     }
 
     /// All that pushed a value together with all that popped it; not while a pop that never returned may have taken any.

@@ -20,38 +20,39 @@ impl Checker for AdyaG2 {
             Ok(operations) => operations,
             Err(unpaired) => return unpaired.into(),
         };
-        let (mut asked, mut inserted) = (BTreeMap::<&Value, u32>::new(), BTreeMap::<&Value, Vec<u64>>::new());
+        let (mut attempts, mut commits) = (BTreeMap::<&Value, u32>::new(), BTreeMap::<&Value, Vec<u64>>::new());
         for operation in operations.iter().filter(|operation| operation.f() == "insert") {
             let invocation = &operation.invocation;
             let tuple = invocation.value.as_list().and_then(<[Value]>::first);
             let key = tuple.filter(|_| invocation.key.is_nil()).unwrap_or(&invocation.key);
-            *asked.entry(key).or_default() += 1;
-            if matches!(operation.outcome(), Outcome::Ok(answer) if answer.as_refused().is_none()) {
-                inserted.entry(key).or_default().push(operation.index());
+            *attempts.entry(key).or_default() += 1;
+            if matches!(operation.outcome(), Outcome::Ok(response) if response.as_refused().is_none()) {
+                commits.entry(key).or_default().push(operation.index());
             }
         }
-        let broken: Vec<Evidence> = inserted.iter().filter(|(_, all)| all.len() > 1).map(evidence).collect();
-        if !broken.is_empty() {
-            return Verdict::Invalid(broken);
+        let violations: Vec<Evidence> =
+            commits.iter().filter(|(_, indices)| indices.len() > 1).map(build_evidence).collect();
+        if !violations.is_empty() {
+            return Verdict::Invalid(violations);
         }
-        if asked.values().all(|count| *count < 2) {
+        if attempts.values().all(|count| *count < 2) {
             return Verdict::vacuous("no two transactions queried the same rows");
         }
         Verdict::VALID
     }
 }
 
-fn evidence((key, all): (&&Value, &Vec<u64>)) -> Evidence {
-    let named: Vec<String> = all.iter().map(|index| format!("#{index}")).collect();
+fn build_evidence((key, indices): (&&Value, &Vec<u64>)) -> Evidence {
+    let labels: Vec<String> = indices.iter().map(|index| format!("#{index}")).collect();
     Evidence {
         anomaly: "G2".to_owned(),
         summary: format!(
             "{} each inserted a row for {key}, although each transaction inserts only if no row exists",
-            named.join(" and ")
+            labels.join(" and ")
         ),
-        operations: all.clone(),
-        steps: named.iter().map(|one| format!("{one} found no row for {key} and inserted one")).collect(),
-        culprit: all.last().copied(),
+        operations: indices.clone(),
+        steps: labels.iter().map(|label| format!("{label} found no row for {key} and inserted one")).collect(),
+        culprit: indices.last().copied(),
         key: key.as_key(),
         ..Evidence::default()
     }
@@ -60,18 +61,18 @@ fn evidence((key, all): (&&Value, &Vec<u64>)) -> Evidence {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::drawing::anomalies;
+    use crate::history::notation::anomalies;
 
-    fn inserts(second: &str) -> String {
+    fn check_second_insert(completion: &str) -> String {
         let lines = "0 invoke insert [7 [1 nil]]\n1 invoke insert [7 [nil 2]]\n0 ok insert [7 [1 nil]]\n";
-        anomalies(&AdyaG2, &(lines.to_owned() + second))
+        anomalies(&AdyaG2, &(lines.to_owned() + completion))
     }
 
     #[test]
-    fn of_two_that_insert_where_nothing_matches_one_may_commit() {
-        assert_eq!(inserts("1 fail insert [7 [nil 2]]"), "valid");
-        assert_eq!(inserts("1 info insert [7 [nil 2]]"), "valid");
-        assert_eq!(inserts("1 ok insert [7 [nil 2]]"), "G2");
+    fn only_one_of_two_conditional_inserts_may_commit() {
+        assert_eq!(check_second_insert("1 fail insert [7 [nil 2]]"), "valid");
+        assert_eq!(check_second_insert("1 info insert [7 [nil 2]]"), "valid");
+        assert_eq!(check_second_insert("1 ok insert [7 [nil 2]]"), "G2");
         assert_eq!(anomalies(&AdyaG2, "0 invoke insert [7 [1 nil]]\n0 ok insert [7 [1 nil]]"), "vacuous");
     }
 }

@@ -12,10 +12,10 @@ use crate::history::Operation;
 use crate::{Checker, Evidence, History, Outcome, Value, Verdict};
 
 /// At most so many distinct sums of pending amounts are compared; with more, only the bounds judge.
-const SUMS: usize = 100_000;
+const MAX_SUMS: usize = 100_000;
 
 /// At most so many wrong reads of one counter are reported, each with all the amounts that bear on it.
-const REPORTED: usize = 8;
+const MAX_REPORTED_READS: usize = 8;
 
 /// The checker: `add` (also `inc`, `increment`, one if without amount; `dec`, `decrement`) and `read`.
 #[derive(Clone, Copy, Debug, Default)]
@@ -30,8 +30,8 @@ pub struct Counter {
 
 /// The amount by which an operation changes the counter, if that is what it does.
 pub(crate) fn amount(operation: &Operation<'_>) -> Option<i64> {
-    let given = &operation.invocation.value;
-    let amount = if given.is_nil() { Some(1) } else { given.as_int() };
+    let argument = &operation.invocation.value;
+    let amount = if argument.is_nil() { Some(1) } else { argument.as_int() };
     match operation.f() {
         "add" | "inc" | "increment" => amount,
         "dec" | "decrement" => amount.and_then(i64::checked_neg),
@@ -40,7 +40,7 @@ pub(crate) fn amount(operation: &Operation<'_>) -> Option<i64> {
 }
 
 /// A read with what it showed.
-type Seen<'h> = (Operation<'h>, i64);
+type ObservedRead<'h> = (Operation<'h>, i64);
 
 struct Add<'h> {
     operation: Operation<'h>,
@@ -48,34 +48,35 @@ struct Add<'h> {
 }
 
 impl Add<'_> {
-    fn acknowledged_before(&self, at: usize) -> bool {
-        matches!(self.operation.outcome(), Outcome::Ok(_)) && self.operation.completed_at.is_some_and(|end| end < at)
+    fn acknowledged_before(&self, position: usize) -> bool {
+        matches!(self.operation.outcome(), Outcome::Ok(_))
+            && self.operation.completed_at.is_some_and(|end| end < position)
     }
 }
 
 /// How many additions a read may and must have seen.
-type After = (usize, usize);
+type UpdateCounts = (usize, usize);
 /// The sums that a final read can show, if they are few enough.
-type Exact = Option<BTreeSet<i128>>;
+type PossibleSums = Option<BTreeSet<i128>>;
 
 /// Sums of positive and of negative amounts, each of all additions up to a place in the history.
-struct Sums(Vec<(usize, i128, i128)>);
+struct PrefixSums(Vec<(usize, i128, i128)>);
 
-impl Sums {
-    fn of(mut amounts: Vec<(usize, i128)>) -> Sums {
+impl PrefixSums {
+    fn new(mut amounts: Vec<(usize, i128)>) -> PrefixSums {
         amounts.sort_unstable();
         let (mut positive, mut negative) = (0, 0);
-        let sum = |(at, amount): (usize, i128)| {
+        let accumulate = |(position, amount): (usize, i128)| {
             positive += amount.max(0);
             negative += amount.min(0);
-            (at, positive, negative)
+            (position, positive, negative)
         };
-        Sums(amounts.into_iter().map(sum).collect())
+        PrefixSums(amounts.into_iter().map(accumulate).collect())
     }
 
     /// How many additions lie before a place, and their sums.
-    fn before(&self, place: usize) -> (usize, i128, i128) {
-        let count = self.0.partition_point(|(at, ..)| *at < place);
+    fn before(&self, position: usize) -> (usize, i128, i128) {
+        let count = self.0.partition_point(|(update_position, ..)| *update_position < position);
         let (_, positive, negative) = count.checked_sub(1).map_or((0, 0, 0), |last| self.0[last]);
         (count, positive, negative)
     }
@@ -84,88 +85,89 @@ impl Sums {
 impl Counter {
     /// The reads that lie outside their bounds, each with the amounts that make the bound it breaks; and one within them
     /// that can't be decided exactly, if there is one.
-    fn contradictions(&self, key: &Value, adds: &[Add<'_>], reads: &[Seen<'_>]) -> (Vec<Finding>, Option<u64>) {
-        let mut all = Vec::new();
+    fn check_reads(&self, key: &Value, adds: &[Add<'_>], reads: &[ObservedRead<'_>]) -> (Vec<Finding>, Option<u64>) {
+        let mut violations = Vec::new();
         let mut undecided = None;
-        let invoked = Sums::of(adds.iter().map(|add| (add.operation.invoked_at, add.amount)).collect());
-        let sure = adds.iter().filter(|add| matches!(add.operation.outcome(), Outcome::Ok(_)));
-        let sure = Sums::of(sure.filter_map(|add| Some((add.operation.completed_at?, add.amount))).collect());
+        let invoked_sums = PrefixSums::new(adds.iter().map(|add| (add.operation.invoked_at, add.amount)).collect());
+        let acked = adds.iter().filter(|add| matches!(add.operation.outcome(), Outcome::Ok(_)));
+        let acked = PrefixSums::new(acked.filter_map(|add| Some((add.operation.completed_at?, add.amount))).collect());
         // reads after the same additions can show the same sums
-        let mut last: Option<(After, Exact)> = None;
-        for (read, seen) in reads {
-            if all.len() == REPORTED {
+        let mut cache: Option<(UpdateCounts, PossibleSums)> = None;
+        for (read, observed) in reads {
+            if violations.len() == MAX_REPORTED_READS {
                 break;
             }
-            let ended = read.completed_at.expect("only successful reads are checked");
-            let (tried, more, less) = invoked.before(ended);
-            let (known, surely_more, surely_less) = sure.before(read.invoked_at);
+            let read_end = read.completed_at.expect("only successful reads are checked");
+            let (invoked_count, invoked_positive, invoked_negative) = invoked_sums.before(read_end);
+            let (acked_count, acked_positive, acked_negative) = acked.before(read.invoked_at);
             let initial = i128::from(self.initial);
-            let (lower, upper) = (initial + surely_more + less, initial + surely_less + more);
-            let seen = i128::from(*seen);
-            let settled = self.settled_from.is_some_and(|from| read.index() >= from);
+            let (lower, upper) =
+                (initial + acked_positive + invoked_negative, initial + acked_negative + invoked_positive);
+            let observed = i128::from(*observed);
+            let settled = self.settled_from.is_some_and(|start_index| read.index() >= start_index);
             let lower = if self.may_lag && !settled { i128::MIN } else { lower };
-            if seen < lower || seen > upper {
-                let which = if seen < lower { "below-lower-bound" } else { "above-upper-bound" };
-                all.push(self.finding(which, key, adds, read, seen, &[(lower, upper)]));
+            if observed < lower || observed > upper {
+                let anomaly = if observed < lower { "below-lower-bound" } else { "above-upper-bound" };
+                violations.push(self.build_finding(anomaly, key, adds, read, observed, &[(lower, upper)]));
             } else if settled {
-                let sums = match &mut last {
-                    Some((after, sums)) if *after == (tried, known) => sums,
-                    last => &mut last.insert(((tried, known), self.exact(adds, read))).1,
+                let sums = match &mut cache {
+                    Some((counts, sums)) if *counts == (invoked_count, acked_count) => sums,
+                    cache => &mut cache.insert(((invoked_count, acked_count), self.possible_sums(adds, read))).1,
                 };
                 match sums {
                     None => undecided = undecided.or(Some(read.index())),
-                    Some(sums) if sums.contains(&seen) => {}
+                    Some(sums) if sums.contains(&observed) => {}
                     Some(sums) => {
                         let legal: Vec<(i128, i128)> = sums.iter().take(16).map(|&sum| (sum, sum)).collect();
-                        all.push(self.finding("inexact-final-read", key, adds, read, seen, &legal));
+                        violations.push(self.build_finding("inexact-final-read", key, adds, read, observed, &legal));
                     }
                 }
             }
         }
-        (all, undecided)
+        (violations, undecided)
     }
 
     /// All totals that the acknowledged amounts and any choice of the others can give; `None` past the bound.
-    fn exact(&self, adds: &[Add<'_>], read: &Operation<'_>) -> Exact {
-        let ended = read.completed_at.expect("only successful reads are checked");
+    fn possible_sums(&self, adds: &[Add<'_>], read: &Operation<'_>) -> PossibleSums {
+        let read_end = read.completed_at.expect("only successful reads are checked");
         let mut sums = BTreeSet::from([i128::from(self.initial)]);
-        for add in adds.iter().take_while(|add| add.operation.invoked_at < ended) {
-            let with: Vec<i128> = sums.iter().map(|sum| sum + add.amount).collect();
+        for add in adds.iter().take_while(|add| add.operation.invoked_at < read_end) {
+            let sums_with_add: Vec<i128> = sums.iter().map(|sum| sum + add.amount).collect();
             if add.acknowledged_before(read.invoked_at) {
                 sums.clear();
             }
-            sums.extend(with);
-            if sums.len() > SUMS {
+            sums.extend(sums_with_add);
+            if sums.len() > MAX_SUMS {
                 return None;
             }
         }
         Some(sums)
     }
 
-    fn finding(
+    fn build_finding(
         &self,
         name: &str,
         key: &Value,
         adds: &[Add<'_>],
         read: &Operation<'_>,
-        seen: i128,
+        observed: i128,
         legal: &[(i128, i128)],
     ) -> Finding {
-        let below = name == "below-lower-bound";
-        let ended = read.completed_at.expect("only successful reads are checked");
+        let is_too_low = name == "below-lower-bound";
+        let read_end = read.completed_at.expect("only successful reads are checked");
         // only what moves the broken bound contradicts: what must be there, or what may be there
-        let moves = |add: &&Add<'_>| {
-            add.operation.invoked_at < ended
+        let affects_bound = |add: &&Add<'_>| {
+            add.operation.invoked_at < read_end
                 && (add.acknowledged_before(read.invoked_at)
                     || name == "inexact-final-read"
-                    || (add.amount < 0) == below)
+                    || (add.amount < 0) == is_too_low)
         };
-        let moving: Vec<&Add<'_>> = adds.iter().filter(moves).collect();
+        let relevant_adds: Vec<&Add<'_>> = adds.iter().filter(affects_bound).collect();
         let updates = Updates {
-            indices: moving.iter().map(|add| add.operation.index()).collect(),
-            has_decrements: moving.iter().any(|add| add.amount < 0),
+            indices: relevant_adds.iter().map(|add| add.operation.index()).collect(),
+            has_decrements: relevant_adds.iter().any(|add| add.amount < 0),
         };
-        let (index, value) = (read.index(), seen);
+        let (index, value) = (read.index(), observed);
         let anomaly = match (name, legal) {
             ("below-lower-bound", &[(bound, _)]) => CounterAnomaly::TooLow { read: index, value, bound, updates },
             ("above-upper-bound", &[(_, bound)]) => CounterAnomaly::TooHigh { read: index, value, bound, updates },
@@ -179,26 +181,27 @@ impl Counter {
                 _ => format!("{from} to {to}"),
             })
             .collect();
-        let step = |add: &&Add<'_>| {
-            let how = if add.acknowledged_before(read.invoked_at) {
+        let describe_add = |add: &&Add<'_>| {
+            let status = if add.acknowledged_before(read.invoked_at) {
                 "was acknowledged before the read"
             } else {
                 "may have been counted"
             };
-            format!("#{} adds {} and {how}", add.operation.index(), add.amount)
+            format!("#{} adds {} and {status}", add.operation.index(), add.amount)
         };
         let evidence = Evidence {
             anomaly: name.to_owned(),
-            operations: moving.iter().map(|add| add.operation.index()).chain([read.index()]).collect(),
+            operations: relevant_adds.iter().map(|add| add.operation.index()).chain([read.index()]).collect(),
             steps: std::iter::once(format!("the counter starts at {}", self.initial))
-                .chain(moving.iter().map(step))
+                .chain(relevant_adds.iter().map(describe_add))
                 .collect(),
             culprit: Some(read.index()),
             legal,
             key: key.as_key(),
             ..Evidence::default()
         };
-        Finding::new(Box::new(anomaly), evidence).stale_until(self.settled_from.filter(|_| self.may_lag && below))
+        Finding::new(Box::new(anomaly), evidence)
+            .allow_stale_reads_until(self.settled_from.filter(|_| self.may_lag && is_too_low))
     }
 }
 
@@ -216,50 +219,54 @@ impl Checker for Counter {
             Ok(operations) => operations,
             Err(unpaired) => return unpaired.into(),
         };
-        let mut keys: BTreeMap<&Value, (Vec<Add<'_>>, Vec<Seen<'_>>)> = BTreeMap::new();
-        let mut unreadable = None;
+        let mut keys: BTreeMap<&Value, (Vec<Add<'_>>, Vec<ObservedRead<'_>>)> = BTreeMap::new();
+        let mut decode_error = None;
         for operation in operations {
             let (adds, reads) = keys.entry(&operation.invocation.key).or_default();
             match (operation.f(), operation.outcome()) {
                 (_, Outcome::Fail) => {}
                 // what is refused adds nothing
-                (f, Outcome::Ok(answer)) if f != "read" && answer.as_refused().is_some() => {}
-                ("read", Outcome::Ok(answer)) => match answer.as_refused().unwrap_or(answer) {
-                    Value::Int(seen) => reads.push((operation, *seen)),
+                (f, Outcome::Ok(response)) if f != "read" && response.as_refused().is_some() => {}
+                ("read", Outcome::Ok(response)) => match response.as_refused().unwrap_or(response) {
+                    Value::Int(observed) => reads.push((operation, *observed)),
                     other => {
-                        let why = format!("read #{} returned {other}, which is not an integer", operation.index());
-                        unreadable = unreadable.or(Some(why));
+                        let reason = format!("read #{} returned {other}, which is not an integer", operation.index());
+                        decode_error = decode_error.or(Some(reason));
                     }
                 },
                 _ => adds.extend(amount(&operation).map(|amount| Add { operation, amount: i128::from(amount) })),
             }
         }
-        let mut all = Vec::new();
+        let mut violations = Vec::new();
         let mut undecided = None;
         for (key, (adds, reads)) in &keys {
-            let (found, open) = self.contradictions(key, adds, reads);
-            all.extend(found);
-            undecided = undecided.or(open);
+            let (key_violations, undecided_read) = self.check_reads(key, adds, reads);
+            violations.extend(key_violations);
+            undecided = undecided.or(undecided_read);
         }
-        let too_many = |read| {
+        let too_many_sums_message = |read| {
             format!(
-                "read #{read} is within its bounds, but the additions with unknown outcomes have more than {SUMS} \
+                "read #{read} is within its bounds, but the additions with unknown outcomes have more than {MAX_SUMS} \
                  possible sums"
             )
         };
-        Verdict::found(record(all, findings), unreadable.or_else(|| undecided.map(too_many)), || {
-            if keys.values().all(|(_, reads)| reads.is_empty()) {
-                return Verdict::vacuous("no read succeeded");
-            }
-            Verdict::VALID
-        })
+        Verdict::from_violations(
+            record(violations, findings),
+            decode_error.or_else(|| undecided.map(too_many_sums_message)),
+            || {
+                if keys.values().all(|(_, reads)| reads.is_empty()) {
+                    return Verdict::vacuous("no read succeeded");
+                }
+                Verdict::VALID
+            },
+        )
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::drawing::{anomalies, draw};
+    use crate::history::notation::{anomalies, parse_history};
 
     fn check(lines: &str) -> String {
         anomalies(&Counter { initial: 0, settled_from: None, may_lag: false }, lines)
@@ -270,14 +277,14 @@ mod tests {
     }
 
     #[test]
-    fn an_acknowledged_increment_is_seen_from_then_on() {
+    fn later_reads_observe_an_acknowledged_increment() {
         assert_eq!(check("0 invoke add 2\n0 ok add 2\n1 invoke read\n1 ok read 2"), "valid");
         assert_eq!(check("0 invoke add 2\n0 ok add 2\n1 invoke read\n1 ok read 1"), "below-lower-bound");
         assert_eq!(check("0 invoke add 2\n0 ok add 2\n1 invoke read\n1 ok read 3"), "above-upper-bound");
     }
 
     #[test]
-    fn a_read_that_may_lag_shows_too_little_until_all_is_quiet_and_never_too_much() {
+    fn a_stale_read_may_be_low_before_settling_but_never_high() {
         let lagging = |lines: &str| anomalies(&Counter { initial: 0, settled_from: Some(4), may_lag: true }, lines);
         assert_eq!(lagging("0 invoke add 2\n0 ok add 2\n1 invoke read\n1 ok read 0"), "valid");
         assert_eq!(lagging("0 invoke add 2\n0 ok add 2\n1 invoke read\n1 ok read 3"), "above-upper-bound");
@@ -302,7 +309,7 @@ mod tests {
     }
 
     #[test]
-    fn a_total_among_too_many_is_not_called_explained() {
+    fn too_many_possible_sums_is_inconclusive() {
         let add =
             |bit: u32| [format!("{bit} invoke add {}", 1 << bit), format!("{bit} info add {}", 1 << bit)].join("\n");
         let pending: Vec<String> = (1..=18).map(add).collect();
@@ -319,41 +326,41 @@ mod tests {
     }
 
     #[test]
-    fn evidence_for_a_low_read_holds_only_what_must_have_been_seen() {
-        let history = draw("0 invoke add 2\n1 invoke add 9\n0 ok add 2\n2 invoke read\n2 ok read 1");
-        let Verdict::Invalid(all) = Counter::default().check(&history) else { panic!("the read is too low") };
-        assert_eq!(all[0].operations, [0, 3]);
-        assert_eq!(all[0].legal, ["2 to 11"]);
+    fn evidence_for_a_low_read_lists_only_acknowledged_updates() {
+        let history = parse_history("0 invoke add 2\n1 invoke add 9\n0 ok add 2\n2 invoke read\n2 ok read 1");
+        let Verdict::Invalid(evidence) = Counter::default().check(&history) else { panic!("the read is too low") };
+        assert_eq!(evidence[0].operations, [0, 3]);
+        assert_eq!(evidence[0].legal, ["2 to 11"]);
     }
 
     #[test]
-    fn many_reads_of_many_additions_are_judged_in_a_moment() {
+    fn scales_to_many_reads_and_updates() {
         let counter = Counter { initial: 1, ..Counter::default() };
         let lines = |n: u64| format!("0 invoke add 1\n0 ok add 1\n1 invoke read\n1 ok read {n}\n");
-        let right: String = (2..20_002).map(lines).collect();
-        assert_eq!(anomalies(&counter, &right), "valid");
-        let wrong: String = (0..20_000).map(lines).collect();
-        assert_eq!(anomalies(&counter, &wrong), ["below-lower-bound"; REPORTED].join(" "));
+        let valid_history: String = (2..20_002).map(lines).collect();
+        assert_eq!(anomalies(&counter, &valid_history), "valid");
+        let invalid_history: String = (0..20_000).map(lines).collect();
+        assert_eq!(anomalies(&counter, &invalid_history), ["below-lower-bound"; MAX_REPORTED_READS].join(" "));
         let settled = Counter { settled_from: Some(0), ..counter };
-        let finally = "0 invoke add 1\n0 ok add 1\n".repeat(2000) + &"1 invoke read\n1 ok read 2001\n".repeat(2000);
-        assert_eq!(anomalies(&settled, &finally), "valid");
+        let final_reads = "0 invoke add 1\n0 ok add 1\n".repeat(2000) + &"1 invoke read\n1 ok read 2001\n".repeat(2000);
+        assert_eq!(anomalies(&settled, &final_reads), "valid");
     }
 
     #[test]
-    fn without_an_answered_read_a_pass_means_nothing() {
+    fn does_not_pass_without_a_successful_read() {
         assert_eq!(check("0 invoke add 2\n0 ok add 2"), "vacuous");
         assert_eq!(check("0 invoke read\n0 ok read soon"), "unknown");
     }
 
     #[test]
-    fn an_answer_that_is_no_number_hides_no_wrong_one() {
-        let wrong = "0 invoke add 2\n0 ok add 2\n1 invoke read\n1 ok read 7\n";
-        assert_eq!(check(&format!("{wrong}1 invoke read\n1 ok read soon")), "above-upper-bound");
-        assert_eq!(check(&format!("1 invoke read\n1 ok read soon\n{wrong}")), "above-upper-bound");
+    fn a_non_integer_read_does_not_hide_a_violation() {
+        let invalid_history = "0 invoke add 2\n0 ok add 2\n1 invoke read\n1 ok read 7\n";
+        assert_eq!(check(&format!("{invalid_history}1 invoke read\n1 ok read soon")), "above-upper-bound");
+        assert_eq!(check(&format!("1 invoke read\n1 ok read soon\n{invalid_history}")), "above-upper-bound");
     }
 
     #[test]
-    fn what_was_refused_was_not_added() {
+    fn a_refused_add_has_no_effect() {
         let refused = "0 invoke add 2\n0 ok add {refused 0}\n1 invoke read\n1 ok read ";
         assert_eq!(check(&format!("{refused}0")), "valid");
         assert_eq!(check(&format!("{refused}2")), "above-upper-bound");

@@ -8,9 +8,9 @@
 
 use std::collections::BTreeMap;
 
-use crate::finding::locks::{LockAnomaly, Token};
+use crate::finding::locks::{IndexedToken, LockAnomaly};
 use crate::finding::{Finding, record};
-use crate::history::{Operation, Unpaired};
+use crate::history::{Operation, PairingError};
 use crate::{Checker, Evidence, History, Outcome, Value, Verdict};
 
 /// The checker: `acquire` answers a token, `write` takes `[token value]`, or only a value and then carries the token of its
@@ -20,77 +20,78 @@ use crate::{Checker, Evidence, History, Outcome, Value, Verdict};
 pub struct Fencing;
 
 /// An operation that shows a token and needs one at least as new as all shown before it began.
-struct Shown<'h> {
+struct TokenOp<'h> {
     operation: Operation<'h>,
     token: i64,
 }
 
-impl Shown<'_> {
-    fn token(&self) -> Token {
+impl TokenOp<'_> {
+    fn token(&self) -> IndexedToken {
         (self.operation.index(), self.token)
     }
 }
 
 /// What happened to one key.
 #[derive(Default)]
-struct Story<'h> {
-    acquired: Vec<Shown<'h>>,
+struct KeyHistory<'h> {
+    acquisitions: Vec<TokenOp<'h>>,
     /// What the guard has seen by each of its answers: the token that it accepted, or the newest that it showed.
-    guarded: Vec<Shown<'h>>,
+    write_tokens: Vec<TokenOp<'h>>,
     /// Refused writes, with the token that they were shown.
-    refused: Vec<(Shown<'h>, i64)>,
+    refused_writes: Vec<(TokenOp<'h>, i64)>,
 }
 
 /// What was read of a history so far.
 #[derive(Default)]
-struct Stories<'h> {
-    all: BTreeMap<&'h Value, Story<'h>>,
+struct KeyHistories<'h> {
+    by_key: BTreeMap<&'h Value, KeyHistory<'h>>,
     /// The token that each process was last given, by key.
-    last: BTreeMap<(&'h Value, u64), i64>,
+    last_token: BTreeMap<(&'h Value, u64), i64>,
     /// Why the first operation that means nothing means nothing.
-    unreadable: Option<String>,
+    decode_error: Option<String>,
 }
 
-impl<'h> Stories<'h> {
-    fn of(history: &'h History) -> Result<Stories<'h>, Unpaired> {
-        let mut stories = Stories::default();
+impl<'h> KeyHistories<'h> {
+    fn from_history(history: &'h History) -> Result<KeyHistories<'h>, PairingError> {
+        let mut histories = KeyHistories::default();
         for operation in history.operations()? {
-            if let Outcome::Ok(answer) = operation.outcome()
-                && let Err(why) = stories.add(operation, answer)
+            if let Outcome::Ok(response) = operation.outcome()
+                && let Err(reason) = histories.add(operation, response)
             {
-                stories.unreadable.get_or_insert(why);
+                histories.decode_error.get_or_insert(reason);
             }
         }
-        Ok(stories)
+        Ok(histories)
     }
 
-    fn add(&mut self, operation: Operation<'h>, answer: &Value) -> Result<(), String> {
-        let (key, at, process) = (&operation.invocation.key, operation.index(), operation.process());
-        let token = |value: &Value| value.as_int().ok_or_else(|| format!("#{at}: {value} is not an integer token"));
-        let acquired = self.last.get(&(key, process)).copied();
-        let given = || match (operation.invocation.value.as_list(), acquired) {
-            (Some([first, _]), _) => token(first),
-            (None, Some(acquired)) => Ok(acquired),
-            _ => Err(format!("#{at}: a write needs [token value], found {}", operation.invocation.value)),
+    fn add(&mut self, operation: Operation<'h>, response: &Value) -> Result<(), String> {
+        let (key, index, process) = (&operation.invocation.key, operation.index(), operation.process());
+        let parse_token =
+            |value: &Value| value.as_int().ok_or_else(|| format!("#{index}: {value} is not an integer token"));
+        let held_token = self.last_token.get(&(key, process)).copied();
+        let write_token = || match (operation.invocation.value.as_list(), held_token) {
+            (Some([first, _]), _) => parse_token(first),
+            (None, Some(held_token)) => Ok(held_token),
+            _ => Err(format!("#{index}: a write needs [token value], found {}", operation.invocation.value)),
         };
-        let story = self.all.entry(key).or_default();
-        match (operation.f(), answer.as_refused()) {
+        let key_history = self.by_key.entry(key).or_default();
+        match (operation.f(), response.as_refused()) {
             ("acquire", None) => {
                 // if it is none, nobody knows what the process carries
-                self.last.remove(&(key, process));
-                let token = token(answer)?;
-                self.last.insert((key, process), token);
-                story.acquired.push(Shown { operation, token });
+                self.last_token.remove(&(key, process));
+                let parse_token = parse_token(response)?;
+                self.last_token.insert((key, process), parse_token);
+                key_history.acquisitions.push(TokenOp { operation, token: parse_token });
             }
-            ("write", None) => story.guarded.push(Shown { operation, token: given()? }),
+            ("write", None) => key_history.write_tokens.push(TokenOp { operation, token: write_token()? }),
             ("write", Some(newest)) => {
-                let newest = token(newest)?;
-                story.guarded.push(Shown { operation, token: newest });
-                story.refused.push((Shown { operation, token: given()? }, newest));
+                let newest = parse_token(newest)?;
+                key_history.write_tokens.push(TokenOp { operation, token: newest });
+                key_history.refused_writes.push((TokenOp { operation, token: write_token()? }, newest));
             }
             ("acquire" | "release" | "read" | "create" | "delete" | "retarget", _) => {}
             (other, _) => {
-                return Err(format!("#{at}: unknown operation `{other}`; expected acquire, release or write"));
+                return Err(format!("#{index}: unknown operation `{other}`; expected acquire, release or write"));
             }
         }
         Ok(())
@@ -99,63 +100,67 @@ impl<'h> Stories<'h> {
 
 /// The first operation that begins after one with a larger token ended (or an equal one, if tokens must differ), with
 /// that one.
-fn overtaken<'a, 'h>(all: &'a [Shown<'h>], differ: bool) -> Option<(&'a Shown<'h>, &'a Shown<'h>)> {
-    let mut by_end: Vec<&Shown<'_>> = all.iter().collect();
-    crate::sort::by_key(&mut by_end, |one| one.operation.completed_at);
-    let mut ended = by_end.into_iter().peekable();
-    let mut newest: Option<&Shown<'_>> = None;
+fn find_token_regression<'a, 'h>(ops: &'a [TokenOp<'h>], strict: bool) -> Option<(&'a TokenOp<'h>, &'a TokenOp<'h>)> {
+    let mut by_completion: Vec<&TokenOp<'_>> = ops.iter().collect();
+    crate::sort::by_key(&mut by_completion, |op| op.operation.completed_at);
+    let mut completed = by_completion.into_iter().peekable();
+    let mut newest: Option<&TokenOp<'_>> = None;
     // in the order of their invocations
-    all.iter().find_map(|one| {
-        while let Some(before) = ended.next_if(|before| before.operation.completed_at < Some(one.operation.invoked_at))
+    ops.iter().find_map(|op| {
+        while let Some(earlier) =
+            completed.next_if(|earlier| earlier.operation.completed_at < Some(op.operation.invoked_at))
         {
-            newest = newest.filter(|newest| newest.token >= before.token).or(Some(before));
+            newest = newest.filter(|newest| newest.token >= earlier.token).or(Some(earlier));
         }
         newest
-            .filter(|newest| newest.token > one.token || (differ && newest.token == one.token))
-            .map(|newest| (newest, one))
+            .filter(|newest| newest.token > op.token || (strict && newest.token == op.token))
+            .map(|newest| (newest, op))
     })
 }
 
-fn contradictions(key: &Value, story: &Story<'_>) -> Vec<Finding> {
-    let mut all = Vec::new();
-    if let Some((newest, stale)) = overtaken(&story.guarded, false) {
+fn find_violations(key: &Value, key_history: &KeyHistory<'_>) -> Vec<Finding> {
+    let mut violations = Vec::new();
+    if let Some((newest, stale)) = find_token_regression(&key_history.write_tokens, false) {
         let anomaly = LockAnomaly::StaleToken { newest: newest.token(), stale: stale.token() };
-        all.push(finding("stale-token-accepted", anomaly, key, &[newest, stale]));
+        violations.push(build_finding("stale-token-accepted", anomaly, key, &[newest, stale]));
     }
-    let mut holders: BTreeMap<i64, &Shown<'_>> = BTreeMap::new();
-    let twice = story.acquired.iter().find_map(|one| holders.insert(one.token, one).map(|first| (first, one)));
-    let not_newer = overtaken(&story.acquired, true).map(|pair| ("token-not-newer", pair));
-    if let Some((name, (first, second))) = not_newer.or(twice.map(|pair| ("token-given-twice", pair))) {
+    let mut holders: BTreeMap<i64, &TokenOp<'_>> = BTreeMap::new();
+    let duplicate =
+        key_history.acquisitions.iter().find_map(|op| holders.insert(op.token, op).map(|first| (first, op)));
+    let not_newer = find_token_regression(&key_history.acquisitions, true).map(|pair| ("token-not-newer", pair));
+    if let Some((name, (first, second))) = not_newer.or(duplicate.map(|pair| ("token-given-twice", pair))) {
         let anomaly = LockAnomaly::TokenReused { first: first.token(), second: second.token() };
-        all.push(finding(name, anomaly, key, &[first, second]));
+        violations.push(build_finding(name, anomaly, key, &[first, second]));
     }
-    if let Some((refused, newest)) = story.refused.iter().find(|(refused, newest)| *newest <= refused.token) {
+    if let Some((refused, newest)) =
+        key_history.refused_writes.iter().find(|(refused, newest)| *newest <= refused.token)
+    {
         let anomaly = LockAnomaly::WronglyRejected { write: refused.token(), newest: *newest };
-        all.push(finding("bogus-refusal", anomaly, key, &[refused]));
+        violations.push(build_finding("bogus-refusal", anomaly, key, &[refused]));
     }
-    all
+    violations
 }
 
-fn finding(name: &str, anomaly: LockAnomaly, key: &Value, shown: &[&Shown<'_>]) -> Finding {
-    let describe = |one: &&Shown<'_>| {
-        let Shown { operation, token } = one;
+fn build_finding(name: &str, anomaly: LockAnomaly, key: &Value, ops: &[&TokenOp<'_>]) -> Finding {
+    let describe = |op: &&TokenOp<'_>| {
+        let TokenOp { operation, token } = op;
         let newest = match operation.outcome() {
-            Outcome::Ok(answer) => answer.as_refused().and_then(Value::as_int),
+            Outcome::Ok(response) => response.as_refused().and_then(Value::as_int),
             _ => None,
         };
-        let (at, process, f) = (operation.index(), operation.process(), operation.f());
+        let (index, process, f) = (operation.index(), operation.process(), operation.f());
         match newest {
             Some(newest) if newest == *token => {
-                format!("#{at}, process {process}: {f} refused because the newest token is {newest}")
+                format!("#{index}, process {process}: {f} refused because the newest token is {newest}")
             }
-            _ => format!("#{at}, process {process}: {f} with token {token}"),
+            _ => format!("#{index}, process {process}: {f} with token {token}"),
         }
     };
     let evidence = Evidence {
         anomaly: name.to_owned(),
-        operations: shown.iter().map(|one| one.operation.index()).collect(),
-        steps: shown.iter().map(describe).collect(),
-        culprit: shown.last().map(|one| one.operation.index()),
+        operations: ops.iter().map(|op| op.operation.index()).collect(),
+        steps: ops.iter().map(describe).collect(),
+        culprit: ops.last().map(|op| op.operation.index()),
         key: key.as_key(),
         ..Evidence::default()
     };
@@ -172,14 +177,16 @@ impl Checker for Fencing {
     }
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
-        let Stories { all: stories, unreadable, .. } = match Stories::of(history) {
-            Ok(stories) => stories,
+        let KeyHistories { by_key: histories, decode_error, .. } = match KeyHistories::from_history(history) {
+            Ok(histories) => histories,
             Err(unpaired) => return unpaired.into(),
         };
-        let all: Vec<Finding> = stories.iter().flat_map(|(key, story)| contradictions(key, story)).collect();
-        let tested = |story: &Story<'_>| story.guarded.len() > 1 || story.acquired.len() > 1;
-        Verdict::found(record(all, findings), unreadable, || {
-            if stories.values().any(tested) {
+        let violations: Vec<Finding> =
+            histories.iter().flat_map(|(key, key_history)| find_violations(key, key_history)).collect();
+        let has_comparable_tokens =
+            |key_history: &KeyHistory<'_>| key_history.write_tokens.len() > 1 || key_history.acquisitions.len() > 1;
+        Verdict::from_violations(record(violations, findings), decode_error, || {
+            if histories.values().any(has_comparable_tokens) {
                 Verdict::VALID
             } else {
                 Verdict::vacuous("no two responses contain tokens that can be compared")
@@ -193,58 +200,63 @@ mod tests {
     use std::fmt::Write;
 
     use super::*;
-    use crate::history::drawing::{anomalies, draw};
+    use crate::history::notation::{anomalies, parse_history};
     use crate::history::random::{self, SplitMix};
 
     fn check(lines: &str) -> String {
         anomalies(&Fencing, lines)
     }
 
-    const NEWER: &str = "1 invoke write [2 a]\n1 ok write\n";
+    const WRITE_WITH_TOKEN_2: &str = "1 invoke write [2 a]\n1 ok write\n";
 
     #[test]
-    fn no_write_is_accepted_behind_one_with_a_newer_token() {
-        assert_eq!(check(&format!("{NEWER}2 invoke write [3 b]\n2 ok write")), "valid");
-        assert_eq!(check(&format!("{NEWER}2 invoke write [2 b]\n2 ok write")), "valid");
-        assert_eq!(check(&format!("{NEWER}2 invoke write [1 b]\n2 ok write")), "stale-token-accepted");
-        assert_eq!(check(&format!("2 invoke write [1 b]\n{NEWER}2 ok write")), "valid");
-        assert_eq!(check(&format!("{NEWER}2 invoke write [1 b]\n2 fail write")), "vacuous");
+    fn rejects_a_write_accepted_after_a_newer_token() {
+        assert_eq!(check(&format!("{WRITE_WITH_TOKEN_2}2 invoke write [3 b]\n2 ok write")), "valid");
+        assert_eq!(check(&format!("{WRITE_WITH_TOKEN_2}2 invoke write [2 b]\n2 ok write")), "valid");
+        assert_eq!(check(&format!("{WRITE_WITH_TOKEN_2}2 invoke write [1 b]\n2 ok write")), "stale-token-accepted");
+        assert_eq!(check(&format!("2 invoke write [1 b]\n{WRITE_WITH_TOKEN_2}2 ok write")), "valid");
+        assert_eq!(check(&format!("{WRITE_WITH_TOKEN_2}2 invoke write [1 b]\n2 fail write")), "vacuous");
         assert_eq!(check("1 invoke write [2 a]\n1 info write\n2 invoke write [1 b]\n2 ok write"), "vacuous");
     }
 
     #[test]
-    fn an_answer_that_is_no_token_hides_no_stale_one() {
-        let (stale, strange) = ("2 invoke write [1 b]\n2 ok write\n", "3 invoke acquire\n3 ok acquire soon\n");
-        assert_eq!(check(&format!("{strange}{NEWER}{stale}")), "stale-token-accepted");
-        assert_eq!(check(&format!("{strange}{NEWER}")), "unknown");
+    fn an_undecodable_token_does_not_hide_a_stale_write() {
+        let (stale, undecodable) = ("2 invoke write [1 b]\n2 ok write\n", "3 invoke acquire\n3 ok acquire soon\n");
+        assert_eq!(check(&format!("{undecodable}{WRITE_WITH_TOKEN_2}{stale}")), "stale-token-accepted");
+        assert_eq!(check(&format!("{undecodable}{WRITE_WITH_TOKEN_2}")), "unknown");
         // what the process carries is not what it had before
-        let again = "3 invoke acquire\n3 ok acquire 1\n".to_owned() + strange;
-        assert_eq!(check(&format!("{again}{NEWER}3 invoke write c\n3 ok write c")), "unknown");
+        let reacquire = "3 invoke acquire\n3 ok acquire 1\n".to_owned() + undecodable;
+        assert_eq!(check(&format!("{reacquire}{WRITE_WITH_TOKEN_2}3 invoke write c\n3 ok write c")), "unknown");
     }
 
     #[test]
-    fn what_a_refusal_showed_was_seen() {
+    fn a_token_reported_in_a_refusal_counts_as_seen() {
         let refused = "1 invoke write [2 a]\n1 info write\n2 invoke write [1 b]\n2 ok write {refused 2}\n";
         assert_eq!(check(&format!("{refused}2 invoke write [1 c]\n2 ok write")), "stale-token-accepted");
-        let Verdict::Invalid(all) = Fencing.check(&draw(&format!("{refused}2 invoke write [1 c]\n2 ok write"))) else {
+        let Verdict::Invalid(evidence) =
+            Fencing.check(&parse_history(&format!("{refused}2 invoke write [1 c]\n2 ok write")))
+        else {
             panic!("an older token is accepted")
         };
-        assert_eq!(all[0].steps[0], "#2, process 2: write refused because the newest token is 2");
+        assert_eq!(evidence[0].steps[0], "#2, process 2: write refused because the newest token is 2");
         assert_eq!(check(&format!("{refused}2 invoke write [1 c]\n2 ok write {{refused 2}}")), "valid");
         assert_eq!(
-            check(&format!("{NEWER}{refused}3 invoke write [0 d]\n3 ok write {{refused 1}}")),
+            check(&format!("{WRITE_WITH_TOKEN_2}{refused}3 invoke write [0 d]\n3 ok write {{refused 1}}")),
             "stale-token-accepted"
         );
     }
 
     #[test]
     fn a_refusal_needs_a_newer_token() {
-        assert_eq!(check(&format!("{NEWER}2 invoke write [1 b]\n2 ok write {{refused 2}}")), "valid");
-        assert_eq!(check(&format!("{NEWER}2 invoke write [2 b]\n2 ok write {{refused 2}}")), "bogus-refusal");
+        assert_eq!(check(&format!("{WRITE_WITH_TOKEN_2}2 invoke write [1 b]\n2 ok write {{refused 2}}")), "valid");
+        assert_eq!(
+            check(&format!("{WRITE_WITH_TOKEN_2}2 invoke write [2 b]\n2 ok write {{refused 2}}")),
+            "bogus-refusal"
+        );
     }
 
     #[test]
-    fn a_write_without_a_token_carries_that_of_its_processs_last_acquisition() {
+    fn a_write_without_a_token_uses_the_last_acquired_token() {
         let acquired =
             "1 invoke acquire\n1 ok acquire 1\n2 invoke acquire\n2 ok acquire 2\n2 invoke write b\n2 ok write b\n";
         assert_eq!(check(&format!("{acquired}1 invoke write a\n1 ok write a")), "stale-token-accepted");
@@ -267,38 +279,41 @@ mod tests {
     }
 
     /// Whether the accepted writes can be put in an order that keeps real time and never lowers the token.
-    fn has_an_order(writes: &[Shown<'_>], taken: u32, least: i64) -> bool {
-        let open = |at: &usize| taken >> at & 1 == 0;
-        let first = |at: &usize| {
-            let begun = Some(writes[*at].operation.invoked_at);
-            (0..writes.len()).filter(open).all(|other| writes[other].operation.completed_at > begun)
+    fn has_valid_order(writes: &[TokenOp<'_>], placed: u32, min_token: i64) -> bool {
+        let is_remaining = |index: &usize| placed >> index & 1 == 0;
+        let can_go_next = |index: &usize| {
+            let invoked_at = Some(writes[*index].operation.invoked_at);
+            (0..writes.len()).filter(is_remaining).all(|other| writes[other].operation.completed_at > invoked_at)
         };
-        taken.count_ones() as usize == writes.len()
-            || (0..writes.len())
-                .filter(open)
-                .filter(first)
-                .any(|at| writes[at].token >= least && has_an_order(writes, taken | 1 << at, writes[at].token))
+        placed.count_ones() as usize == writes.len()
+            || (0..writes.len()).filter(is_remaining).filter(can_go_next).any(|index| {
+                writes[index].token >= min_token && has_valid_order(writes, placed | 1 << index, writes[index].token)
+            })
     }
 
     #[test]
-    fn agrees_with_every_order_tried_on_random_histories() {
+    fn agrees_with_brute_force_on_random_histories() {
         let mut counts = [0_u64; 2];
-        for seed in 0..random::histories() {
-            let mut random = SplitMix(seed);
-            let (mut lines, mut open) = (String::new(), [None; 3]);
+        for seed in 0..random::history_count() {
+            let mut rng = SplitMix(seed);
+            let (mut lines, mut in_flight) = (String::new(), [None; 3]);
             for _ in 0..12 {
-                let process = usize::try_from(random.below(3)).unwrap();
-                let token = random.below(4);
-                match open[process].take() {
+                let process = usize::try_from(rng.below(3)).unwrap();
+                let token = rng.below(4);
+                match in_flight[process].take() {
                     Some(token) => writeln!(lines, "{process} ok write [{token} a]").unwrap(),
-                    None => writeln!(lines, "{process} invoke write [{} a]", open[process].insert(token)).unwrap(),
+                    None => writeln!(lines, "{process} invoke write [{} a]", in_flight[process].insert(token)).unwrap(),
                 }
             }
-            let history = draw(&lines);
-            let truth = Stories::of(&history).unwrap().all.values().all(|story| has_an_order(&story.guarded, 0, 0));
-            assert_eq!(Fencing.check(&history).is_invalid(), !truth, "seed {seed}:\n{lines}");
-            counts[usize::from(truth)] += 1;
+            let history = parse_history(&lines);
+            let is_valid = KeyHistories::from_history(&history)
+                .unwrap()
+                .by_key
+                .values()
+                .all(|key_history| has_valid_order(&key_history.write_tokens, 0, 0));
+            assert_eq!(Fencing.check(&history).is_invalid(), !is_valid, "seed {seed}:\n{lines}");
+            counts[usize::from(is_valid)] += 1;
         }
-        assert!(random::histories() < 20_000 || counts.iter().all(|count| *count > 100), "{counts:?}");
+        assert!(random::history_count() < 20_000 || counts.iter().all(|count| *count > 100), "{counts:?}");
     }
 }

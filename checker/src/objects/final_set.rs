@@ -5,46 +5,49 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::history::{Events, Places, Span, Unpaired, spans};
-use crate::objects::set_full::{Fate, SetFull};
-use crate::{Cause, Checker, Compact, Event, History, Outcome, Value, Verdict};
+use crate::history::{Events, OperationScratch, PairingError, Span, operation_spans};
+use crate::objects::set_full::{ElementOutcome, SetFull};
+use crate::{Cause, Checker, CompactHistory, Event, History, Outcome, Value, Verdict};
 
 /// The checker: the operations of [`SetFull`]; one final read for each key.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct FinalSet;
 
 /// The history without its reads but the last that was answered, for each key; `None` if a key with adds has none.
-fn with_final_reads(events: &impl Events) -> Result<Option<History>, Unpaired> {
-    let spans = spans(events)?;
-    let mut finals = BTreeMap::<Value, Span>::new();
-    let mut added: BTreeSet<Value> = BTreeSet::new();
-    let mut dropped: BTreeSet<u32> = BTreeSet::new();
-    let mut places = Places::default();
+fn with_final_reads(events: &impl Events) -> Result<Option<History>, PairingError> {
+    let spans = operation_spans(events)?;
+    let mut final_reads = BTreeMap::<Value, Span>::new();
+    let mut keys_with_adds: BTreeSet<Value> = BTreeSet::new();
+    let mut dropped_events: BTreeSet<u32> = BTreeSet::new();
+    let mut places = OperationScratch::default();
     for span in spans {
-        let operation = span.see(events, &mut places);
+        let operation = span.operation(events, &mut places);
         let key = &operation.invocation.key;
         match operation.f() {
             "read" => {
-                dropped.extend([span.invoked_at, span.completed_at]);
-                let shows = matches!(operation.outcome(), Outcome::Ok(answer) if !answer.is_nil());
-                if shows && finals.get(key).is_none_or(|last| last.completed_at <= span.completed_at) {
-                    finals.insert(key.clone(), span);
+                dropped_events.extend([span.invoked_at, span.completed_at]);
+                let has_result = matches!(operation.outcome(), Outcome::Ok(response) if !response.is_nil());
+                if has_result
+                    && final_reads.get(key).is_none_or(|final_read| final_read.completed_at <= span.completed_at)
+                {
+                    final_reads.insert(key.clone(), span);
                 }
             }
-            "add" if !added.contains(key) => drop(added.insert(key.clone())),
+            "add" if !keys_with_adds.contains(key) => drop(keys_with_adds.insert(key.clone())),
             _ => {}
         }
     }
-    if finals.is_empty() || added.iter().any(|key| !finals.contains_key(key)) {
+    if final_reads.is_empty() || keys_with_adds.iter().any(|key| !final_reads.contains_key(key)) {
         return Ok(None);
     }
-    for last in finals.into_values() {
-        dropped.remove(&last.invoked_at);
-        dropped.remove(&last.completed_at);
+    for final_read in final_reads.into_values() {
+        dropped_events.remove(&final_read.invoked_at);
+        dropped_events.remove(&final_read.completed_at);
     }
-    let is_kept = |at: &usize| u32::try_from(*at).is_ok_and(|at| !dropped.contains(&at));
-    let kept = (0..events.count()).filter(is_kept).map(|at| events.see(at, &mut Event::nothing()).clone());
-    Ok(Some(History { events: kept.collect() }))
+    let is_kept = |position: &usize| u32::try_from(*position).is_ok_and(|position| !dropped_events.contains(&position));
+    let kept_events =
+        (0..events.count()).filter(is_kept).map(|position| events.see(position, &mut Event::placeholder()).clone());
+    Ok(Some(History { events: kept_events.collect() }))
 }
 
 impl Checker for FinalSet {
@@ -53,29 +56,29 @@ impl Checker for FinalSet {
     }
 
     fn check(&self, history: &History) -> Verdict {
-        judged(history)
+        check_events(history)
     }
 
-    fn check_compact(&self, compact: &Compact) -> Verdict {
-        judged(compact)
+    fn check_compact(&self, compact: &CompactHistory) -> Verdict {
+        check_events(compact)
     }
 }
 
-fn judged(events: &impl Events) -> Verdict {
-    let finals = match with_final_reads(events) {
-        Ok(Some(finals)) => finals,
+fn check_events(events: &impl Events) -> Verdict {
+    let filtered_history = match with_final_reads(events) {
+        Ok(Some(filtered_history)) => filtered_history,
         Ok(None) => return Verdict::Unknown(Cause::Undecided("the set was never read".to_owned())),
         Err(unpaired) => return unpaired.into(),
     };
-    let report = match SetFull::default().report(&finals) {
+    let report = match SetFull::default().report(&filtered_history) {
         Ok(report) => report,
         Err(unpaired) => return unpaired.into(),
     };
-    let decided = |fate| matches!(fate, Fate::Stable | Fate::Failed);
+    let is_decided = |outcome| matches!(outcome, ElementOutcome::Stable | ElementOutcome::Failed);
     match report.verdict(false) {
         // nothing is there and nothing had to be
         Verdict::Unknown(_) if report.unreadable.is_empty() && report.counts.stable == 0 => {
-            if report.elements.iter().any(|element| decided(element.fate)) {
+            if report.elements.iter().any(|element| is_decided(element.fate)) {
                 Verdict::VALID
             } else {
                 Verdict::vacuous("there was no element for the final read to check")
@@ -88,7 +91,7 @@ fn judged(events: &impl Events) -> Verdict {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::drawing::anomalies;
+    use crate::history::notation::anomalies;
 
     fn check(lines: &str) -> String {
         anomalies(&FinalSet, lines)
@@ -97,7 +100,7 @@ mod tests {
     const ADDED: &str = "0 invoke add 7\n0 ok add 7\n";
 
     #[test]
-    fn the_final_read_decides_and_the_earlier_ones_do_not() {
+    fn only_the_final_read_is_checked() {
         assert_eq!(check(&format!("{ADDED}1 invoke read\n1 ok read [7]")), "valid");
         assert_eq!(check(&format!("{ADDED}1 invoke read\n1 ok read [9]\n1 invoke read\n1 ok read [7]")), "valid");
         assert_eq!(check(&format!("{ADDED}1 invoke read\n1 ok read [7]\n1 invoke read\n1 ok read []")), "lost");
@@ -107,7 +110,7 @@ mod tests {
     }
 
     #[test]
-    fn pending_adds_may_be_there_and_failed_ones_not() {
+    fn allows_pending_adds_and_rejects_failed_adds() {
         let read = "1 invoke read\n1 ok read ";
         assert_eq!(check(&format!("0 invoke add 7\n0 info add 7\n{read}[7]")), "valid");
         assert_eq!(check(&format!("{ADDED}2 invoke add 8\n2 info add 8\n{read}[7]")), "valid");
@@ -117,7 +120,7 @@ mod tests {
     }
 
     #[test]
-    fn without_an_answered_read_nothing_is_known() {
+    fn is_inconclusive_without_a_successful_read() {
         assert_eq!(check(ADDED), "unknown");
         assert_eq!(check(&format!("{ADDED}1 invoke read\n1 fail read")), "unknown");
         assert_eq!(check("0 invoke add a=7\n0 ok add a=7\n1 invoke read b=nil\n1 ok read b=[]"), "unknown");

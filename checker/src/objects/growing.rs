@@ -4,42 +4,55 @@
 
 use std::collections::BTreeMap;
 
+#[doc(hidden)]
+pub use crate::compat::in_objects_growing::*;
 use crate::history::Operation;
 use crate::{Cause, Checker, Evidence, History, Outcome, Value, Verdict};
 
 /// The checker: every operation answers a whole number, whatever its name is; one row of numbers for each key.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Growing {
+pub struct Monotonic {
     /// Whether no number is given twice.
     pub strictly: bool,
 }
 
 /// An answered operation with its number.
-type Shown<'h> = (Operation<'h>, i64);
+type Observation<'h> = (Operation<'h>, i64);
 
-impl Growing {
+impl Monotonic {
     /// The first operation that shows too little, with the one before it that shows more.
-    fn step_back<'s, 'h>(self, shown: &'s [Shown<'h>]) -> Option<(&'s Shown<'h>, &'s Shown<'h>)> {
-        let mut by_end: Vec<&Shown<'_>> = shown.iter().collect();
-        crate::sort::by_key(&mut by_end, |(operation, _)| operation.completed_at);
-        let (mut answered, mut largest) = (by_end.into_iter().peekable(), None::<&Shown<'_>>);
-        shown.iter().find_map(|later| {
-            while let Some(earlier) = answered.next_if(|(one, _)| one.completed_at < Some(later.0.invoked_at)) {
+    fn find_regression<'s, 'h>(
+        self,
+        observations: &'s [Observation<'h>],
+    ) -> Option<(&'s Observation<'h>, &'s Observation<'h>)> {
+        let mut by_completion: Vec<&Observation<'_>> = observations.iter().collect();
+        crate::sort::by_key(&mut by_completion, |(operation, _)| operation.completed_at);
+        let (mut completed, mut largest) = (by_completion.into_iter().peekable(), None::<&Observation<'_>>);
+        observations.iter().find_map(|later| {
+            while let Some(earlier) =
+                completed.next_if(|(candidate, _)| candidate.completed_at < Some(later.0.invoked_at))
+            {
                 largest = largest.filter(|largest| largest.1 >= earlier.1).or(Some(earlier));
             }
-            let is_back = |earlier: &&Shown<'_>| earlier.1 > later.1 || (self.strictly && earlier.1 == later.1);
-            largest.filter(is_back).map(|earlier| (earlier, later))
+            let is_regression =
+                |earlier: &&Observation<'_>| earlier.1 > later.1 || (self.strictly && earlier.1 == later.1);
+            largest.filter(is_regression).map(|earlier| (earlier, later))
         })
     }
 
     /// Two operations that were given one number, though neither began after the other.
-    fn twice<'s, 'h>(self, shown: &'s [Shown<'h>]) -> Option<(&'s Shown<'h>, &'s Shown<'h>)> {
-        let mut first: BTreeMap<i64, &Shown<'_>> = BTreeMap::new();
-        shown.iter().filter(|_| self.strictly).find_map(|one| first.insert(one.1, one).map(|other| (other, one)))
+    fn find_duplicate<'s, 'h>(
+        self,
+        observations: &'s [Observation<'h>],
+    ) -> Option<(&'s Observation<'h>, &'s Observation<'h>)> {
+        let mut first_by_number: BTreeMap<i64, &Observation<'_>> = BTreeMap::new();
+        observations.iter().filter(|_| self.strictly).find_map(|observation| {
+            first_by_number.insert(observation.1, observation).map(|earlier| (earlier, observation))
+        })
     }
 }
 
-impl Checker for Growing {
+impl Checker for Monotonic {
     fn name(&self) -> &'static str {
         if self.strictly { "timestamps" } else { "revisions" }
     }
@@ -49,39 +62,41 @@ impl Checker for Growing {
             Ok(operations) => operations,
             Err(unpaired) => return unpaired.into(),
         };
-        let (mut keys, mut unreadable) = (BTreeMap::<&Value, Vec<Shown<'_>>>::new(), None);
+        let (mut keys, mut decode_error) = (BTreeMap::<&Value, Vec<Observation<'_>>>::new(), None);
         for operation in operations {
-            let Outcome::Ok(answer) = operation.outcome() else { continue };
-            match answer.as_int() {
+            let Outcome::Ok(response) = operation.outcome() else { continue };
+            match response.as_int() {
                 Some(n) => keys.entry(&operation.invocation.key).or_default().push((operation, n)),
-                None if unreadable.is_none() => {
-                    unreadable = Some(format!("#{}: the result {answer} is not an integer", operation.index()));
+                None if decode_error.is_none() => {
+                    decode_error = Some(format!("#{}: the result {response} is not an integer", operation.index()));
                 }
                 None => {}
             }
         }
-        if keys.is_empty() && unreadable.is_none() {
+        if keys.is_empty() && decode_error.is_none() {
             return Verdict::vacuous("no operation returned a number");
         }
-        let flaws = keys.iter().filter_map(|(key, shown)| {
-            let back = self.step_back(shown).map(|pair| ("went-back", pair));
-            back.or_else(|| self.twice(shown).map(|pair| ("duplicated", pair))).map(|flaw| evidence(key, flaw))
+        let violations = keys.iter().filter_map(|(key, observations)| {
+            let regression = self.find_regression(observations).map(|pair| ("went-back", pair));
+            regression
+                .or_else(|| self.find_duplicate(observations).map(|pair| ("duplicated", pair)))
+                .map(|violation| build_evidence(key, violation))
         });
-        let flaws: Vec<Evidence> = flaws.collect();
-        match unreadable {
-            _ if !flaws.is_empty() => Verdict::Invalid(flaws),
-            Some(why) => Verdict::Unknown(Cause::Undecided(why)),
+        let violations: Vec<Evidence> = violations.collect();
+        match decode_error {
+            _ if !violations.is_empty() => Verdict::Invalid(violations),
+            Some(reason) => Verdict::Unknown(Cause::Undecided(reason)),
             None => Verdict::VALID,
         }
     }
 }
 
-fn evidence(key: &Value, (anomaly, (earlier, later)): (&str, (&Shown<'_>, &Shown<'_>))) -> Evidence {
+fn build_evidence(key: &Value, (anomaly, (earlier, later)): (&str, (&Observation<'_>, &Observation<'_>))) -> Evidence {
     let (a, b) = (earlier.0.index(), later.0.index());
-    let when = if anomaly == "went-back" { ", which started after that response," } else { "" };
+    let timing_clause = if anomaly == "went-back" { ", which started after that response," } else { "" };
     Evidence {
         anomaly: anomaly.to_owned(),
-        summary: format!("#{a} returned {}, and #{b}{when} returned {}", earlier.1, later.1),
+        summary: format!("#{a} returned {}, and #{b}{timing_clause} returned {}", earlier.1, later.1),
         operations: vec![a.min(b), a.max(b)],
         steps: vec![format!("#{a} returned {}", earlier.1), format!("#{b} returned {}", later.1)],
         culprit: Some(b),
@@ -93,13 +108,13 @@ fn evidence(key: &Value, (anomaly, (earlier, later)): (&str, (&Shown<'_>, &Shown
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::drawing::anomalies;
+    use crate::history::notation::anomalies;
 
     #[test]
-    fn who_asks_later_gets_more() {
+    fn later_requests_get_larger_numbers() {
         let lines =
             |first: i64, second: i64| format!("0 invoke get\n0 ok get {first}\n1 invoke get\n1 ok get {second}");
-        let check = |strictly, lines: &str| anomalies(&Growing { strictly }, lines);
+        let check = |strictly, lines: &str| anomalies(&Monotonic { strictly }, lines);
         assert_eq!((check(true, &lines(1, 2)), check(false, &lines(1, 2))), ("valid".into(), "valid".into()));
         assert_eq!((check(true, &lines(1, 1)), check(false, &lines(1, 1))), ("went-back".into(), "valid".into()));
         assert_eq!((check(true, &lines(2, 1)), check(false, &lines(2, 1))), ("went-back".into(), "went-back".into()));

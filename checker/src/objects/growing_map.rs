@@ -4,31 +4,33 @@
 
 use std::collections::BTreeMap;
 
+#[doc(hidden)]
+pub use crate::compat::in_objects_growing_map::*;
 use crate::txn::cycles::shortest;
 use crate::txn::graph::{Builder, WW};
 use crate::{Cause, Checker, Evidence, History, Outcome, Value, Verdict};
 
 /// The checker: a read answers a map of keys and whole numbers, a step up `[key number]`, or a map too.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct GrowingMap;
+pub struct MonotonicMap;
 
 /// An answered operation, by its index, with the numbers that it shows.
-struct Shown<'h> {
+struct Observation<'h> {
     index: u64,
     numbers: BTreeMap<&'h Value, i64>,
 }
 
 /// The numbers of an answer; `None` if it is neither a map nor a pair. What has no number yet shows nothing.
-fn numbers(answer: &Value) -> Option<BTreeMap<&Value, i64>> {
+fn parse_numbers(response: &Value) -> Option<BTreeMap<&Value, i64>> {
     let entry = |(key, number): (_, &Value)| number.as_int().map(|number| (key, number));
-    match (answer.as_map(), answer.as_list()) {
+    match (response.as_map(), response.as_list()) {
         (Some(map), _) => map.iter().filter(|(_, number)| !number.is_nil()).map(entry).collect(),
         (_, Some([key, number])) => Some(BTreeMap::from([entry((key, number))?])),
         _ => None,
     }
 }
 
-impl Checker for GrowingMap {
+impl Checker for MonotonicMap {
     fn name(&self) -> &'static str {
         "monotonic-cycle"
     }
@@ -38,28 +40,28 @@ impl Checker for GrowingMap {
             Ok(operations) => operations,
             Err(unpaired) => return unpaired.into(),
         };
-        let (mut all, mut unreadable) = (Vec::new(), None);
+        let (mut observations, mut decode_error) = (Vec::new(), None);
         for operation in &operations {
-            let Outcome::Ok(answer) = operation.outcome() else { continue };
-            match numbers(answer) {
-                Some(numbers) => all.push(Shown { index: operation.index(), numbers }),
+            let Outcome::Ok(response) = operation.outcome() else { continue };
+            match parse_numbers(response) {
+                Some(numbers) => observations.push(Observation { index: operation.index(), numbers }),
                 // a step up may be answered with no more than that it was done
                 None if operation.f() != "read" => {}
                 None => {
-                    let why = format!("#{}: the result {answer} is not a map of integers", operation.index());
-                    unreadable = unreadable.or(Some(why));
+                    let reason = format!("#{}: the result {response} is not a map of integers", operation.index());
+                    decode_error = decode_error.or(Some(reason));
                 }
             }
         }
-        if let Some(cycle) = shortest(&order(&all).build()) {
-            return Verdict::Invalid(vec![evidence(
-                &all,
+        if let Some(cycle) = shortest(&build_order_graph(&observations).build()) {
+            return Verdict::Invalid(vec![build_evidence(
+                &observations,
                 &cycle.iter().map(|step| step.from as usize).collect::<Vec<_>>(),
             )]);
         }
-        match unreadable {
-            Some(why) => Verdict::Unknown(Cause::Undecided(why)),
-            None if all.iter().all(|one| one.numbers.len() < 2) => {
+        match decode_error {
+            Some(reason) => Verdict::Unknown(Cause::Undecided(reason)),
+            None if observations.iter().all(|observation| observation.numbers.len() < 2) => {
                 Verdict::vacuous("no read returned more than one number")
             }
             None => Verdict::VALID,
@@ -68,37 +70,40 @@ impl Checker for GrowingMap {
 }
 
 /// Leads from whoever saw a number to those who saw the next larger one of that key.
-fn order(all: &[Shown<'_>]) -> Builder {
+fn build_order_graph(observations: &[Observation<'_>]) -> Builder {
     let mut keys: BTreeMap<&Value, BTreeMap<i64, Vec<u32>>> = BTreeMap::new();
-    for (at, one) in (0..).zip(all) {
-        for (key, number) in &one.numbers {
-            keys.entry(key).or_default().entry(*number).or_default().push(at);
+    for (position, observation) in (0..).zip(observations) {
+        for (key, number) in &observation.numbers {
+            keys.entry(key).or_default().entry(*number).or_default().push(position);
         }
     }
-    let mut graph = Builder::new(all.len());
-    for seen in keys.into_values() {
-        let seen: Vec<Vec<u32>> = seen.into_values().collect();
-        seen.windows(2).for_each(|two| graph.fan(&two[0], &two[1], WW));
+    let mut graph = Builder::new(observations.len());
+    for observers in keys.into_values() {
+        let observers: Vec<Vec<u32>> = observers.into_values().collect();
+        observers.windows(2).for_each(|adjacent| graph.connect_all(&adjacent[0], &adjacent[1], WW));
     }
     graph
 }
 
-fn evidence(all: &[Shown<'_>], cycle: &[usize]) -> Evidence {
+fn build_evidence(observations: &[Observation<'_>], cycle: &[usize]) -> Evidence {
     let steps = cycle.iter().zip(cycle.iter().cycle().skip(1)).map(|(a, b)| {
-        let (a, b) = (&all[*a], &all[*b]);
-        let grown = a
-            .numbers
-            .iter()
-            .find_map(|(key, first)| b.numbers.get(key).filter(|then| first < *then).map(|then| (key, first, then)));
-        let (key, first, then) = grown.expect("an edge exists only where a number increased");
-        format!("#{} saw {first} for {key} and #{} saw {then}, so #{} comes later", a.index, b.index, b.index)
+        let (a, b) = (&observations[*a], &observations[*b]);
+        let increase = a.numbers.iter().find_map(|(key, smaller)| {
+            b.numbers.get(key).filter(|larger| smaller < *larger).map(|larger| (key, smaller, larger))
+        });
+        let (key, smaller, larger) = increase.expect("an edge exists only where a number increased");
+        format!("#{} saw {smaller} for {key} and #{} saw {larger}, so #{} comes later", a.index, b.index, b.index)
     });
-    let around: Vec<String> = cycle.iter().chain(cycle.first()).map(|at| format!("#{}", all[*at].index)).collect();
-    let mut operations: Vec<u64> = cycle.iter().map(|at| all[*at].index).collect();
+    let cycle_labels: Vec<String> =
+        cycle.iter().chain(cycle.first()).map(|position| format!("#{}", observations[*position].index)).collect();
+    let mut operations: Vec<u64> = cycle.iter().map(|position| observations[*position].index).collect();
     operations.sort_unstable();
     Evidence {
         anomaly: "read-skew".to_owned(),
-        summary: format!("some number decreases in every order of the operations: {} is a cycle", around.join(" → ")),
+        summary: format!(
+            "some number decreases in every order of the operations: {} is a cycle",
+            cycle_labels.join(" → ")
+        ),
         culprit: operations.last().copied(),
         operations,
         steps: steps.collect(),
@@ -109,33 +114,33 @@ fn evidence(all: &[Shown<'_>], cycle: &[usize]) -> Evidence {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::drawing::anomalies;
+    use crate::history::notation::anomalies;
 
-    fn reads(shown: &[&str]) -> String {
-        let read = |shown: &&str| anomalies_line(shown);
-        anomalies(&GrowingMap, &shown.iter().map(read).collect::<String>())
+    fn check_reads(results: &[&str]) -> String {
+        let read = |results: &&str| read_lines(results);
+        anomalies(&MonotonicMap, &results.iter().map(read).collect::<String>())
     }
 
-    fn anomalies_line(shown: &str) -> String {
-        format!("0 invoke read\n0 ok read {shown}\n")
+    fn read_lines(result: &str) -> String {
+        format!("0 invoke read\n0 ok read {result}\n")
     }
 
     #[test]
     fn reads_that_see_two_registers_grow_in_opposite_orders_are_skewed() {
-        assert_eq!(reads(&["{x 1 y 1}", "{x 2 y 1}", "{x 2 y 2}"]), "valid");
-        assert_eq!(reads(&["{x 2 y 1}", "{x 1 y 2}"]), "read-skew");
-        assert_eq!(reads(&["{x 1 y 2}", "{y 1 z 2}", "{z 1 x 2}"]), "read-skew");
+        assert_eq!(check_reads(&["{x 1 y 1}", "{x 2 y 1}", "{x 2 y 2}"]), "valid");
+        assert_eq!(check_reads(&["{x 2 y 1}", "{x 1 y 2}"]), "read-skew");
+        assert_eq!(check_reads(&["{x 1 y 2}", "{y 1 z 2}", "{z 1 x 2}"]), "read-skew");
         // in which order they were answered does not matter
-        assert_eq!(reads(&["{x 2 y 2}", "{x 1 y 1}"]), "valid");
-        assert_eq!(reads(&["{x 1}", "{x 2}"]), "vacuous");
-        assert_eq!(reads(&["7"]), "unknown");
+        assert_eq!(check_reads(&["{x 2 y 2}", "{x 1 y 1}"]), "valid");
+        assert_eq!(check_reads(&["{x 1}", "{x 2}"]), "vacuous");
+        assert_eq!(check_reads(&["7"]), "unknown");
     }
 
     #[test]
-    fn a_step_up_is_ordered_by_the_number_that_it_shows() {
-        let step = "1 invoke inc x\n1 ok inc [x 5]\n";
-        let shown = |read: &str| anomalies(&GrowingMap, &(step.to_owned() + &anomalies_line(read)));
-        assert_eq!(shown("{x 5 y 1}"), "valid");
-        assert_eq!(anomalies(&GrowingMap, "1 invoke inc x\n1 ok inc x"), "vacuous");
+    fn an_increment_is_ordered_by_the_number_it_returns() {
+        let increment = "1 invoke inc x\n1 ok inc [x 5]\n";
+        let check_with_read = |read: &str| anomalies(&MonotonicMap, &(increment.to_owned() + &read_lines(read)));
+        assert_eq!(check_with_read("{x 5 y 1}"), "valid");
+        assert_eq!(anomalies(&MonotonicMap, "1 invoke inc x\n1 ok inc x"), "vacuous");
     }
 }

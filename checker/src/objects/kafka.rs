@@ -9,9 +9,9 @@
 //! consumer forget where it was.
 
 mod cycles;
-mod fates;
+mod delivery;
+mod offsets;
 mod orders;
-mod places;
 #[cfg(test)]
 mod tests;
 mod traffic;
@@ -20,7 +20,7 @@ use std::collections::BTreeMap;
 
 use crate::{Cause, Checker, Evidence, History, Value, Verdict};
 
-use places::Places;
+use offsets::OffsetIndex;
 use traffic::Traffic;
 
 /// The checker: `send`, `poll` and `txn` with micro-operations, `assign` and `subscribe` with keys.
@@ -32,26 +32,26 @@ pub struct Kafka {
 }
 
 /// At most so many contradictions of one kind are reported.
-const REPORTED: usize = 4;
+const MAX_REPORTS_PER_ANOMALY: usize = 4;
 
 /// What was found.
 #[derive(Default)]
 struct Findings {
-    reported: BTreeMap<String, usize>,
-    all: Vec<Evidence>,
+    counts: BTreeMap<String, usize>,
+    evidence: Vec<Evidence>,
 }
 
 impl Findings {
     fn add(&mut self, anomaly: &str, log: &Value, evidence: impl FnOnce() -> Evidence) {
-        let reported = self.reported.entry(anomaly.to_owned()).or_default();
-        *reported += 1;
-        if *reported > REPORTED {
+        let count = self.counts.entry(anomaly.to_owned()).or_default();
+        *count += 1;
+        if *count > MAX_REPORTS_PER_ANOMALY {
             return;
         }
         let mut evidence = evidence();
         evidence.operations.sort_unstable();
         evidence.operations.dedup();
-        self.all.push(Evidence { anomaly: anomaly.to_owned(), key: log.as_key(), ..evidence });
+        self.evidence.push(Evidence { anomaly: anomaly.to_owned(), key: log.as_key(), ..evidence });
     }
 }
 
@@ -61,21 +61,21 @@ impl Checker for Kafka {
     }
 
     fn check(&self, history: &History) -> Verdict {
-        let traffic = match Traffic::read(history) {
+        let traffic = match Traffic::from_history(history) {
             Ok(traffic) => traffic,
-            Err(why) => return Verdict::Unknown(Cause::Undecided(why)),
+            Err(reason) => return Verdict::Unknown(Cause::Undecided(reason)),
         };
-        let (places, mut findings) = (Places::of(&traffic), Findings::default());
-        fates::polled_in_vain(&traffic, &mut findings);
-        fates::misplaced(&traffic, &places, &mut findings);
-        fates::gone(&traffic, &places, &mut findings);
-        orders::within(&traffic, &places, &mut findings);
-        orders::between(&traffic, &places, self.rebalanced, &mut findings);
-        cycles::circular(&traffic, &mut findings);
+        let (offsets, mut findings) = (OffsetIndex::from_traffic(&traffic), Findings::default());
+        delivery::check_invalid_polls(&traffic, &mut findings);
+        delivery::check_offsets(&traffic, &offsets, &mut findings);
+        delivery::check_missing_messages(&traffic, &offsets, &mut findings);
+        orders::check_within_operations(&traffic, &offsets, &mut findings);
+        orders::check_between_operations(&traffic, &offsets, self.rebalanced, &mut findings);
+        cycles::check_cycles(&traffic, &mut findings);
         // what is only missing says less than what is wrong
-        crate::sort::by_key(&mut findings.all, |one| one.anomaly == "unseen");
-        Verdict::found(findings.all, sent_again(&traffic), || {
-            if traffic.messages.iter().any(|message| message.seen_by.is_some()) {
+        crate::sort::by_key(&mut findings.evidence, |evidence| evidence.anomaly == "unseen");
+        Verdict::from_violations(findings.evidence, describe_duplicate_send(&traffic), || {
+            if traffic.messages.iter().any(|message| message.first_ok_poll.is_some()) {
                 Verdict::VALID
             } else {
                 Verdict::vacuous("no successful poll returned a message")
@@ -85,8 +85,11 @@ impl Checker for Kafka {
 }
 
 /// Why the order of a log is not known, if somebody sent a value twice.
-fn sent_again(traffic: &Traffic<'_>) -> Option<String> {
-    let twice = traffic.messages.iter().find(|message| message.senders.len() > 1)?;
-    let (again, log) = (traffic.index(twice.senders[1]), &traffic.keys[twice.key as usize]);
-    Some(format!("#{again} sent {} to {log} a second time; the messages in a log must be unique", twice.value))
+fn describe_duplicate_send(traffic: &Traffic<'_>) -> Option<String> {
+    let duplicate = traffic.messages.iter().find(|message| message.senders.len() > 1)?;
+    let (second_sender, log) = (traffic.index(duplicate.senders[1]), &traffic.keys[duplicate.key as usize]);
+    Some(format!(
+        "#{second_sender} sent {} to {log} a second time; the messages in a log must be unique",
+        duplicate.value
+    ))
 }

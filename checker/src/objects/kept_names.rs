@@ -27,117 +27,124 @@ struct Holder<'h> {
     process: &'h Value,
     claim: Operation<'h>,
     /// The operation that showed first that it has the name, if one did.
-    seen: Option<Operation<'h>>,
+    confirmed_by: Option<Operation<'h>>,
     /// Where in the history its node was stopped first, after it may have registered.
     stopped_at: Option<usize>,
 }
 
 impl Holder<'_> {
-    fn lives_until(&self, at: Option<usize>) -> bool {
-        self.stopped_at.is_none_or(|stopped_at| at < Some(stopped_at))
+    fn is_alive_at(&self, position: Option<usize>) -> bool {
+        self.stopped_at.is_none_or(|stopped_at| position < Some(stopped_at))
     }
 
-    fn had_it_before(&self, later: &Operation<'_>) -> bool {
-        self.seen.is_some_and(|seen| seen.completed_at < Some(later.invoked_at))
+    fn was_confirmed_before(&self, later: &Operation<'_>) -> bool {
+        self.confirmed_by.is_some_and(|confirmation| confirmation.completed_at < Some(later.invoked_at))
     }
 }
 
 /// Who an answered operation shows with the name; a refusal says who had it when somebody looked, which may be a while ago.
-fn shown<'h>(operation: &Operation<'h>) -> Option<&'h Value> {
+fn reported_holder<'h>(operation: &Operation<'h>) -> Option<&'h Value> {
     match operation.outcome() {
-        Outcome::Ok(answer) if matches!(operation.f(), "claim" | "read") && answer.as_refused().is_none() => {
-            Some(answer)
+        Outcome::Ok(response) if matches!(operation.f(), "claim" | "read") && response.as_refused().is_none() => {
+            Some(response)
         }
         _ => None,
     }
 }
 
 /// All that may have got the name of these operations, in the order of their claims.
-fn holders<'h>(operations: &[Operation<'h>], stops: &BTreeMap<&str, Vec<usize>>) -> Vec<Holder<'h>> {
-    let mut seen: BTreeMap<&Value, Operation<'h>> = BTreeMap::new();
+fn possible_holders<'h>(operations: &[Operation<'h>], stops: &BTreeMap<&str, Vec<usize>>) -> Vec<Holder<'h>> {
+    let mut confirmations: BTreeMap<&Value, Operation<'h>> = BTreeMap::new();
     for operation in operations {
-        if let Some(process) = shown(operation) {
-            let first = seen.entry(process).or_insert(*operation);
+        if let Some(process) = reported_holder(operation) {
+            let first = confirmations.entry(process).or_insert(*operation);
             if operation.completed_at < first.completed_at {
                 *first = *operation;
             }
         }
     }
     let is_refused = |claim: &Operation<'_>| match claim.outcome() {
-        Outcome::Ok(answer) => answer.as_refused().is_some(),
+        Outcome::Ok(response) => response.as_refused().is_some(),
         Outcome::Fail => true,
         Outcome::Info => false,
     };
     let claims = operations.iter().filter(|operation| operation.f() == "claim" && !is_refused(operation));
-    let holder = |claim: &Operation<'h>| {
+    let to_holder = |claim: &Operation<'h>| {
         let node = claim.invocation.node.as_deref().unwrap_or_default();
         let process = &claim.invocation.value;
         let stopped_at = stops.get(node).and_then(|stops| stops.iter().find(|stop| **stop > claim.invoked_at)).copied();
-        Holder { process, claim: *claim, seen: seen.get(process).copied(), stopped_at }
+        Holder { process, claim: *claim, confirmed_by: confirmations.get(process).copied(), stopped_at }
     };
-    claims.map(holder).collect()
+    claims.map(to_holder).collect()
 }
 
 /// An answer that shows another holder, or none, while the one that had the name surely lives.
-fn taken(operations: &[Operation<'_>], holders: &[Holder<'_>]) -> Option<Finding> {
+fn find_lost_or_stolen_name(operations: &[Operation<'_>], holders: &[Holder<'_>]) -> Option<Finding> {
     holders.iter().find_map(|holder| {
-        let from = operations.partition_point(|operation| operation.invoked_at < holder.claim.invoked_at);
-        let alive = |later: &&Operation<'_>| holder.lives_until(Some(later.invoked_at));
-        let later = operations[from..].iter().take_while(alive).find(|later| {
-            let another = shown(later).is_some_and(|shown| shown != holder.process);
-            another && holder.had_it_before(later) && holder.lives_until(later.completed_at)
+        let start = operations.partition_point(|operation| operation.invoked_at < holder.claim.invoked_at);
+        let is_holder_alive = |later: &&Operation<'_>| holder.is_alive_at(Some(later.invoked_at));
+        let later = operations[start..].iter().take_while(is_holder_alive).find(|later| {
+            let is_other_holder = reported_holder(later).is_some_and(|reported| reported != holder.process);
+            is_other_holder && holder.was_confirmed_before(later) && holder.is_alive_at(later.completed_at)
         })?;
-        let anomaly = if shown(later) == Some(&Value::Nil) { "lost-name" } else { "taken-name" };
-        Some(finding(anomaly, holder, later, "the holder's node was not stopped in between"))
+        let anomaly = if reported_holder(later) == Some(&Value::Nil) { "lost-name" } else { "taken-name" };
+        Some(build_finding(anomaly, holder, later, "the holder's node was not stopped in between"))
     })
 }
 
 /// A read after the quiet period that shows a dead process, or none where one must be left.
-fn left(reads: &[Operation<'_>], holders: &[Holder<'_>]) -> Option<Finding> {
+fn find_final_read_violation(reads: &[Operation<'_>], holders: &[Holder<'_>]) -> Option<Finding> {
     reads.iter().find_map(|read| {
-        let process = shown(read)?;
+        let process = reported_holder(read)?;
         if process.is_nil() {
-            let all_live = holders.iter().all(|holder| holder.lives_until(read.completed_at));
-            let holder = holders.iter().find(|holder| all_live && holder.had_it_before(read))?;
-            return Some(finding(
+            let all_alive = holders.iter().all(|holder| holder.is_alive_at(read.completed_at));
+            let holder = holders.iter().find(|holder| all_alive && holder.was_confirmed_before(read))?;
+            return Some(build_finding(
                 "lost-name",
                 holder,
                 read,
                 "no node with a holder of the name was stopped in between",
             ));
         }
-        let dead = holders.iter().find(|holder| {
+        let dead_holder = holders.iter().find(|holder| {
             let died = holder.stopped_at.is_some_and(|stopped| stopped < read.invoked_at);
-            let had_it = holder.seen.is_some_and(|seen| seen.completed_at < holder.stopped_at);
-            holder.process == process && died && had_it
+            let held_name =
+                holder.confirmed_by.is_some_and(|confirmation| confirmation.completed_at < holder.stopped_at);
+            holder.process == process && died && held_name
         })?;
-        Some(finding("dead-holder", dead, read, "the holder's node was then stopped, which killed the holder"))
+        Some(build_finding(
+            "dead-holder",
+            dead_holder,
+            read,
+            "the holder's node was then stopped, which killed the holder",
+        ))
     })
 }
 
-fn finding(kind: &str, holder: &Holder<'_>, later: &Operation<'_>, between: &str) -> Finding {
+fn build_finding(kind: &str, holder: &Holder<'_>, later: &Operation<'_>, middle_step: &str) -> Finding {
     let (process, name) = (holder.process, &later.invocation.key);
-    let (first, last) = (holder.seen.map_or(holder.claim.index(), |seen| seen.index()), later.index());
-    let found = shown(later).cloned().unwrap_or_default();
-    let shown = match shown(later) {
-        Some(shown) if !shown.is_nil() => format!("returned {shown}"),
+    let (first_index, last_index) =
+        (holder.confirmed_by.map_or(holder.claim.index(), |confirmation| confirmation.index()), later.index());
+    let reported = reported_holder(later).cloned().unwrap_or_default();
+    let result = match reported_holder(later) {
+        Some(result) if !result.is_nil() => format!("returned {result}"),
         _ => "found no holder".to_owned(),
     };
-    let at = holder.claim.invocation.node.as_deref().unwrap_or("a node");
-    let anomaly = if found == *process {
-        NameAnomaly::DeadHolder { process: found, node: at.to_owned(), seen: first, read: last }
+    let node = holder.claim.invocation.node.as_deref().unwrap_or("a node");
+    let anomaly = if reported == *process {
+        NameAnomaly::DeadHolder { process: reported, node: node.to_owned(), seen: first_index, read: last_index }
     } else {
-        NameAnomaly::Lost { process: process.clone(), seen: first, later: last, found }
+        NameAnomaly::Lost { process: process.clone(), seen: first_index, later: last_index, found: reported }
     };
     let evidence = Evidence {
         anomaly: kind.to_owned(),
-        operations: vec![first, last],
+        operations: vec![first_index, last_index],
         steps: vec![
-            format!("#{first}: {process} on {at} holds {name}"),
-            between.to_owned(),
-            format!("#{last} {shown}"),
+            format!("#{first_index}: {process} on {node} holds {name}"),
+            middle_step.to_owned(),
+            format!("#{last_index} {result}"),
         ],
-        culprit: Some(last),
+        culprit: Some(last_index),
         key: name.as_key(),
         ..Evidence::default()
     };
@@ -158,24 +165,24 @@ impl Checker for KeptNames {
             Ok(operations) => operations,
             Err(unpaired) => return unpaired.into(),
         };
-        let stops = Monotonic { forgetful: self.deadly }.all_stops(history, &operations);
+        let stops = Monotonic { forgetful: self.deadly }.stop_positions_by_node(history, &operations);
         let mut names: BTreeMap<&Value, Vec<Operation<'_>>> = BTreeMap::new();
         for operation in &operations {
             names.entry(&operation.invocation.key).or_default().push(*operation);
         }
-        let (mut all, mut tested) = (Vec::new(), false);
+        let (mut violations, mut tested) = (Vec::new(), false);
         for operations in names.values() {
-            let holders = holders(operations, &stops);
-            let from = operations.partition_point(|one| Some(one.index()) < self.settled_from);
-            let judged = &operations[from..];
-            tested |= holders.iter().any(|holder| judged.iter().any(|later| holder.had_it_before(later)));
-            all.extend(match self.settled_from {
-                Some(_) => left(judged, &holders),
-                None => taken(operations, &holders),
+            let holders = possible_holders(operations, &stops);
+            let start = operations.partition_point(|op| Some(op.index()) < self.settled_from);
+            let checked_ops = &operations[start..];
+            tested |= holders.iter().any(|holder| checked_ops.iter().any(|later| holder.was_confirmed_before(later)));
+            violations.extend(match self.settled_from {
+                Some(_) => find_final_read_violation(checked_ops, &holders),
+                None => find_lost_or_stolen_name(operations, &holders),
             });
         }
-        match (all.is_empty(), tested) {
-            (false, _) => Verdict::Invalid(record(all, findings)),
+        match (violations.is_empty(), tested) {
+            (false, _) => Verdict::Invalid(record(violations, findings)),
             (true, false) => Verdict::vacuous("no name was looked up after a process had registered it"),
             (true, true) => Verdict::VALID,
         }
@@ -185,55 +192,69 @@ impl Checker for KeptNames {
 #[cfg(test)]
 mod tests {
     use super::KeptNames;
-    use crate::history::drawing::anomalies;
+    use crate::history::notation::anomalies;
 
     const CLAIM: &str = "0@n1 invoke claim x=a\n0@n1 ok claim x=a\n";
     const CRASH: &str = "~@n1 info crash n1\n";
-    const FREE: &str = "1@n2 invoke read x=nil\n1@n2 ok read x=nil\n";
+    const READ_NO_HOLDER: &str = "1@n2 invoke read x=nil\n1@n2 ok read x=nil\n";
 
     fn check(settled_from: Option<u64>, lines: &[&str]) -> String {
         anomalies(&KeptNames { deadly: &["crash"], settled_from }, &lines.concat())
     }
 
     #[test]
-    fn who_has_a_name_keeps_it_until_its_node_is_stopped() {
-        let other = "1@n2 invoke claim x=b\n1@n2 ok claim x=b\n";
-        assert_eq!(check(None, &[CLAIM, FREE]), "lost-name");
-        assert_eq!(check(None, &[CLAIM, other]), "taken-name");
-        assert_eq!(check(None, &[CLAIM, FREE.replace("ok read x=nil", "ok read x=a").as_str()]), "valid");
-        for later in [FREE, other] {
+    fn a_holder_keeps_its_name_until_its_node_stops() {
+        let rival_claim = "1@n2 invoke claim x=b\n1@n2 ok claim x=b\n";
+        assert_eq!(check(None, &[CLAIM, READ_NO_HOLDER]), "lost-name");
+        assert_eq!(check(None, &[CLAIM, rival_claim]), "taken-name");
+        assert_eq!(check(None, &[CLAIM, READ_NO_HOLDER.replace("ok read x=nil", "ok read x=a").as_str()]), "valid");
+        for later in [READ_NO_HOLDER, rival_claim] {
             assert_eq!(check(None, &[CLAIM, CRASH, later]), "valid");
             assert_eq!(
                 check(None, &[CRASH, CLAIM, later]),
                 check(None, &[CLAIM, later]),
                 "the process registered afterward"
             );
-            let (begins, ends) = later.split_once('\n').unwrap();
+            let (invocation, completion) = later.split_once('\n').unwrap();
             assert_eq!(
-                check(None, &[CLAIM, begins, "\n", CRASH, ends]),
+                check(None, &[CLAIM, invocation, "\n", CRASH, completion]),
                 "valid",
                 "the process may have died before the response"
             );
-            assert_eq!(check(None, &[begins, "\n", CLAIM, ends]), "vacuous", "the response may be older");
+            assert_eq!(check(None, &[invocation, "\n", CLAIM, completion]), "vacuous", "the response may be older");
         }
     }
 
     #[test]
-    fn a_registration_without_an_answer_counts_from_when_it_is_seen() {
-        let lost = "0@n1 invoke claim x=a\n0@n1 info claim x=a\n";
-        assert_eq!(check(None, &[lost, FREE]), "vacuous");
-        assert_eq!(check(None, &[lost, FREE.replace("ok read x=nil", "ok read x=a").as_str(), FREE]), "lost-name");
+    fn an_unacknowledged_claim_counts_once_it_is_observed() {
+        let timed_out_claim = "0@n1 invoke claim x=a\n0@n1 info claim x=a\n";
+        assert_eq!(check(None, &[timed_out_claim, READ_NO_HOLDER]), "vacuous");
+        assert_eq!(
+            check(
+                None,
+                &[timed_out_claim, READ_NO_HOLDER.replace("ok read x=nil", "ok read x=a").as_str(), READ_NO_HOLDER]
+            ),
+            "lost-name"
+        );
     }
 
     #[test]
-    fn of_several_holders_one_is_left_unless_one_can_have_died() {
-        let other = "1@n2 invoke claim x=b\n1@n2 ok claim x=b\n";
-        let shows = |process: &str| FREE.replace("ok read x=nil", &format!("ok read x={process}"));
-        assert_eq!(check(Some(4), &[CLAIM, other, &shows("b")]), "valid");
-        assert_eq!(check(Some(4), &[CLAIM, other, FREE]), "lost-name");
-        assert_eq!(check(Some(5), &[CLAIM, other, CRASH, FREE]), "valid", "b was stopped because of a, which died");
-        assert_eq!(check(Some(5), &[CRASH, CLAIM, other, FREE]), "lost-name");
-        assert_eq!(check(Some(6), &[CLAIM, other, FREE, &shows("a")]), "valid", "earlier reads may be stale");
-        assert_eq!(check(Some(5), &[CLAIM, other, CRASH, &shows("a")]), "dead-holder");
+    fn one_of_several_holders_survives_unless_any_could_have_died() {
+        let rival_claim = "1@n2 invoke claim x=b\n1@n2 ok claim x=b\n";
+        let read_returning = |process: &str| READ_NO_HOLDER.replace("ok read x=nil", &format!("ok read x={process}"));
+        assert_eq!(check(Some(4), &[CLAIM, rival_claim, &read_returning("b")]), "valid");
+        assert_eq!(check(Some(4), &[CLAIM, rival_claim, READ_NO_HOLDER]), "lost-name");
+        assert_eq!(
+            check(Some(5), &[CLAIM, rival_claim, CRASH, READ_NO_HOLDER]),
+            "valid",
+            "b was stopped because of a, which died"
+        );
+        assert_eq!(check(Some(5), &[CRASH, CLAIM, rival_claim, READ_NO_HOLDER]), "lost-name");
+        assert_eq!(
+            check(Some(6), &[CLAIM, rival_claim, READ_NO_HOLDER, &read_returning("a")]),
+            "valid",
+            "earlier reads may be stale"
+        );
+        assert_eq!(check(Some(5), &[CLAIM, rival_claim, CRASH, &read_returning("a")]), "dead-holder");
     }
 }

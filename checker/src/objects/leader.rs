@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 use crate::finding::locks::{Conflict, JobRun, LeaderAnomaly};
 use crate::finding::{Finding, record};
-use crate::history::{Operation, Unpaired};
+use crate::history::{Operation, PairingError};
 use crate::{Checker, Evidence, History, Outcome, Value, Verdict};
 
 /// The checker: `act` answers `[token number node]`.
@@ -20,7 +20,7 @@ struct Act<'h> {
     operation: Operation<'h>,
     token: i64,
     number: i64,
-    by: &'h Value,
+    node: &'h Value,
 }
 
 impl Act<'_> {
@@ -30,36 +30,38 @@ impl Act<'_> {
 }
 
 /// The answered acts in the order of their invocations, and why the first that means nothing means nothing.
-fn acts(history: &History) -> Result<(Vec<Act<'_>>, Option<String>), Unpaired> {
-    let (mut acts, mut unreadable) = (Vec::new(), None);
+fn parse_acts(history: &History) -> Result<(Vec<Act<'_>>, Option<String>), PairingError> {
+    let (mut acts, mut decode_error) = (Vec::new(), None);
     for operation in history.operations()? {
-        let ("act", Outcome::Ok(answer)) = (operation.f(), operation.outcome()) else { continue };
-        if let Some([Value::Int(token), Value::Int(number), by]) = answer.as_list() {
-            acts.push(Act { operation, token: *token, number: *number, by });
+        let ("act", Outcome::Ok(response)) = (operation.f(), operation.outcome()) else { continue };
+        if let Some([Value::Int(token), Value::Int(number), node]) = response.as_list() {
+            acts.push(Act { operation, token: *token, number: *number, node });
         } else {
-            let why = format!("#{} returned {answer}; expected [token number node]", operation.index());
-            unreadable = unreadable.or(Some(why));
+            let reason = format!("#{} returned {response}; expected [token number node]", operation.index());
+            decode_error = decode_error.or(Some(reason));
         }
     }
-    Ok((acts, unreadable))
+    Ok((acts, decode_error))
 }
 
 /// The first act that shows less than one that was answered before it began, after that one.
-fn behind<'a, 'h>(acts: &'a [Act<'h>], shown: impl Fn(&Act<'h>) -> i64) -> Option<[&'a Act<'h>; 2]> {
-    let mut by_end: Vec<&Act<'_>> = acts.iter().collect();
-    crate::sort::by_key(&mut by_end, |act| act.operation.completed_at);
-    let mut ended = by_end.into_iter().peekable();
+fn find_regression<'a, 'h>(acts: &'a [Act<'h>], value_of: impl Fn(&Act<'h>) -> i64) -> Option<[&'a Act<'h>; 2]> {
+    let mut by_completion: Vec<&Act<'_>> = acts.iter().collect();
+    crate::sort::by_key(&mut by_completion, |act| act.operation.completed_at);
+    let mut completed = by_completion.into_iter().peekable();
     let mut highest: Option<&Act<'_>> = None;
     acts.iter().find_map(|act| {
-        while let Some(before) = ended.next_if(|one| one.operation.completed_at < Some(act.operation.invoked_at)) {
-            highest = highest.filter(|highest| shown(highest) >= shown(before)).or(Some(before));
+        while let Some(earlier) =
+            completed.next_if(|candidate| candidate.operation.completed_at < Some(act.operation.invoked_at))
+        {
+            highest = highest.filter(|highest| value_of(highest) >= value_of(earlier)).or(Some(earlier));
         }
-        highest.filter(|highest| shown(highest) > shown(act)).map(|highest| [highest, act])
+        highest.filter(|highest| value_of(highest) > value_of(act)).map(|highest| [highest, act])
     })
 }
 
 /// The first act whose number follows one that was given out with a newer token, after that one: numbers say who built on whom.
-fn overtaken<'a, 'h>(acts: &'a [Act<'h>]) -> Option<[&'a Act<'h>; 2]> {
+fn find_token_inversion<'a, 'h>(acts: &'a [Act<'h>]) -> Option<[&'a Act<'h>; 2]> {
     let mut by_number: Vec<&Act<'_>> = acts.iter().collect();
     crate::sort::by_key(&mut by_number, |act| act.number);
     by_number.windows(2).find_map(|pair| {
@@ -69,38 +71,40 @@ fn overtaken<'a, 'h>(acts: &'a [Act<'h>]) -> Option<[&'a Act<'h>; 2]> {
     })
 }
 
-/// The first act that has the same `key` as an earlier one that it `clashes` with, after that one.
-fn clash<'a, 'h>(
+/// The first act that has the same `key` as an earlier one that it `conflicts` with, after that one.
+fn find_conflict<'a, 'h>(
     acts: &'a [Act<'h>],
     key: impl Fn(&Act<'h>) -> i64,
-    clashes: impl Fn(&Act<'h>, &Act<'h>) -> bool,
+    conflicts: impl Fn(&Act<'h>, &Act<'h>) -> bool,
 ) -> Option<[&'a Act<'h>; 2]> {
-    let mut first: BTreeMap<i64, &Act<'_>> = BTreeMap::new();
+    let mut first_by_key: BTreeMap<i64, &Act<'_>> = BTreeMap::new();
     acts.iter().find_map(|act| {
-        let earlier = *first.entry(key(act)).or_insert(act);
-        (earlier.index() != act.index() && clashes(earlier, act)).then_some([earlier, act])
+        let earlier = *first_by_key.entry(key(act)).or_insert(act);
+        (earlier.index() != act.index() && conflicts(earlier, act)).then_some([earlier, act])
     })
 }
 
-fn contradictions(acts: &[Act<'_>]) -> Vec<Finding> {
-    let found = |name, conflict, pair: Option<[&Act<'_>; 2]>| pair.map(|pair| finding(name, conflict, pair));
-    let deposed = found("two-leaders", Conflict::OlderToken, behind(acts, |act| act.token));
-    let overtaken = found("two-leaders", Conflict::Overtaken, overtaken(acts));
-    let shared = found("two-leaders", Conflict::SameToken, clash(acts, |act| act.token, |a, b| a.by != b.by));
-    let twice = found("duplicated", Conflict::SameNumber, clash(acts, |act| act.number, |_, _| true));
-    let back = found("went-back", Conflict::LowerNumber, behind(acts, |act| act.number));
-    [deposed.or(overtaken), shared, twice, back].into_iter().flatten().collect()
+fn find_violations(acts: &[Act<'_>]) -> Vec<Finding> {
+    let to_finding = |name, conflict, pair: Option<[&Act<'_>; 2]>| pair.map(|pair| build_finding(name, conflict, pair));
+    let older_token = to_finding("two-leaders", Conflict::OlderToken, find_regression(acts, |act| act.token));
+    let token_inversion = to_finding("two-leaders", Conflict::Overtaken, find_token_inversion(acts));
+    let shared_token =
+        to_finding("two-leaders", Conflict::SameToken, find_conflict(acts, |act| act.token, |a, b| a.node != b.node));
+    let duplicate_number =
+        to_finding("duplicated", Conflict::SameNumber, find_conflict(acts, |act| act.number, |_, _| true));
+    let lower_number = to_finding("went-back", Conflict::LowerNumber, find_regression(acts, |act| act.number));
+    [older_token.or(token_inversion), shared_token, duplicate_number, lower_number].into_iter().flatten().collect()
 }
 
-fn finding(name: &str, conflict: Conflict, pair: [&Act<'_>; 2]) -> Finding {
+fn build_finding(name: &str, conflict: Conflict, pair: [&Act<'_>; 2]) -> Finding {
     let runs =
-        pair.map(|act| JobRun { index: act.index(), leader: act.by.clone(), token: act.token, number: act.number });
+        pair.map(|act| JobRun { index: act.index(), leader: act.node.clone(), token: act.token, number: act.number });
     let describe = |act: &&Act<'_>| {
         format!(
             "#{}, process {}: {} acted with token {} and issued number {}",
             act.index(),
             act.operation.process(),
-            act.by,
+            act.node,
             act.token,
             act.number
         )
@@ -125,12 +129,12 @@ impl Checker for Leader {
     }
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
-        let (acts, unreadable) = match acts(history) {
-            Ok(found) => found,
+        let (acts, decode_error) = match parse_acts(history) {
+            Ok(parsed) => parsed,
             Err(unpaired) => return unpaired.into(),
         };
-        let all = contradictions(&acts);
-        Verdict::found(record(all, findings), unreadable, || match acts.len() {
+        let violations = find_violations(&acts);
+        Verdict::from_violations(record(violations, findings), decode_error, || match acts.len() {
             0 | 1 => Verdict::vacuous("fewer than two `act` operations succeeded"),
             _ => Verdict::VALID,
         })
@@ -142,7 +146,7 @@ mod tests {
     use std::fmt::Write;
 
     use super::*;
-    use crate::history::drawing::{anomalies, draw};
+    use crate::history::notation::{anomalies, parse_history};
     use crate::history::random::{self, SplitMix};
 
     fn check(lines: &str) -> String {
@@ -163,7 +167,7 @@ mod tests {
     }
 
     #[test]
-    fn acts_at_the_same_time_have_no_order_but_differ() {
+    fn concurrent_acts_may_be_in_any_order_but_must_not_conflict() {
         let overlapping = "0 invoke act\n1 invoke act\n0 ok act [2 7 a]\n1 ok act ";
         assert_eq!(check(&format!("{overlapping}[1 6 b]")), "valid");
         assert_eq!(check(&format!("{overlapping}[1 7 b]")), "duplicated");
@@ -176,52 +180,53 @@ mod tests {
     }
 
     #[test]
-    fn without_two_answers_a_pass_means_nothing() {
+    fn does_not_pass_with_fewer_than_two_responses() {
         assert_eq!(check("0 invoke act\n0 ok act [2 7 a]\n1 invoke act\n1 fail act"), "vacuous");
         assert_eq!(check("0 invoke act\n0 ok act soon"), "unknown");
         assert_eq!(check(&format!("0 invoke act\n0 ok act soon\n{FIRST}[3 7 b]")), "duplicated");
     }
 
     /// Whether the acts can be put in an order that keeps real time, in which numbers grow and tokens never fall.
-    fn has_an_order(acts: &[Act<'_>], taken: u32, least: (i64, i64)) -> bool {
-        let open = |at: &usize| taken >> at & 1 == 0;
-        let first = |at: &usize| {
-            let begun = Some(acts[*at].operation.invoked_at);
-            (0..acts.len()).filter(open).all(|other| acts[other].operation.completed_at > begun)
+    fn has_valid_order(acts: &[Act<'_>], placed: u32, previous: (i64, i64)) -> bool {
+        let is_remaining = |at: &usize| placed >> at & 1 == 0;
+        let can_go_next = |at: &usize| {
+            let invoked_at = Some(acts[*at].operation.invoked_at);
+            (0..acts.len()).filter(is_remaining).all(|other| acts[other].operation.completed_at > invoked_at)
         };
-        let next = |at: &usize| acts[*at].token >= least.0 && acts[*at].number > least.1;
-        taken.count_ones() as usize == acts.len()
+        let follows_previous = |at: &usize| acts[*at].token >= previous.0 && acts[*at].number > previous.1;
+        placed.count_ones() as usize == acts.len()
             || (0..acts.len())
-                .filter(open)
-                .filter(first)
-                .filter(next)
-                .any(|at| has_an_order(acts, taken | 1 << at, (acts[at].token, acts[at].number)))
+                .filter(is_remaining)
+                .filter(can_go_next)
+                .filter(follows_previous)
+                .any(|at| has_valid_order(acts, placed | 1 << at, (acts[at].token, acts[at].number)))
     }
 
     #[test]
-    fn agrees_with_every_order_tried_on_random_histories() {
+    fn agrees_with_brute_force_on_random_histories() {
         let mut counts = [0_u64; 2];
-        for seed in 0..random::histories() {
-            let mut random = SplitMix(seed);
-            let (mut lines, mut open) = (String::new(), [false; 3]);
-            for at in 0..10 {
-                let process = usize::try_from(random.below(3)).unwrap();
-                let (token, number) = (at / 4 + random.below(2), at + random.below(3));
-                let line = if open[process] {
-                    format!("ok act [{token} {number} {}]", ["a", "b"][usize::from(random.below(8) == token)])
+        for seed in 0..random::history_count() {
+            let mut rng = SplitMix(seed);
+            let (mut lines, mut in_flight) = (String::new(), [false; 3]);
+            for step in 0..10 {
+                let process = usize::try_from(rng.below(3)).unwrap();
+                let (token, number) = (step / 4 + rng.below(2), step + rng.below(3));
+                let line = if in_flight[process] {
+                    format!("ok act [{token} {number} {}]", ["a", "b"][usize::from(rng.below(8) == token)])
                 } else {
                     "invoke act".to_owned()
                 };
-                open[process] = !open[process];
+                in_flight[process] = !in_flight[process];
                 writeln!(lines, "{process} {line}").unwrap();
             }
-            let history = draw(&lines);
-            let (acts, _) = acts(&history).unwrap();
-            let one_node = |act: &Act<'_>| acts.iter().all(|other| other.token != act.token || other.by == act.by);
-            let truth = has_an_order(&acts, 0, (i64::MIN, i64::MIN)) && acts.iter().all(one_node);
-            assert_eq!(Leader.check(&history).is_invalid(), !truth, "seed {seed}:\n{lines}");
-            counts[usize::from(truth)] += 1;
+            let history = parse_history(&lines);
+            let (acts, _) = parse_acts(&history).unwrap();
+            let token_has_one_node =
+                |act: &Act<'_>| acts.iter().all(|other| other.token != act.token || other.node == act.node);
+            let is_valid = has_valid_order(&acts, 0, (i64::MIN, i64::MIN)) && acts.iter().all(token_has_one_node);
+            assert_eq!(Leader.check(&history).is_invalid(), !is_valid, "seed {seed}:\n{lines}");
+            counts[usize::from(is_valid)] += 1;
         }
-        assert!(random::histories() < 20_000 || counts.iter().all(|count| *count > 100), "{counts:?}");
+        assert!(random::history_count() < 20_000 || counts.iter().all(|count| *count > 100), "{counts:?}");
     }
 }

@@ -1,14 +1,18 @@
-//! Mailboxes: what one node sends to another arrives in the order in which it was sent, if it arrives; it may come twice.
+//! Mailboxes: what one node sends to another arrives in the order in which it was sent, if it arrives; it may come
+//! twice.
 //!
 //! Of two messages of one sender to one receiver, the first of which was accepted before the second was sent, the first
-//! comes first in every mailbox that has both. What is not promised is counted, not judged: [`Mailbox::seen`]. Source: the
+//! comes first in every mailbox that has both. What is not promised is counted, not judged:
+//! [`Mailbox::delivery_stats`]. Source: the
 //! order of PRAM, Lipton and Sandberg 1988, for each pair.
 
 use std::collections::BTreeMap;
 
+#[doc(hidden)]
+pub use crate::compat::in_objects_mailbox::*;
 use crate::finding::processes::MailboxAnomaly;
 use crate::finding::{Finding, record};
-use crate::history::{Operation, Unpaired};
+use crate::history::{Operation, PairingError};
 use crate::{Cause, Checker, Evidence, History, Outcome, Value, Verdict};
 
 /// The checker: `send` takes a message, each another, at the node that sends; its key is the receiver. `read` answers the list of
@@ -18,7 +22,7 @@ pub struct Mailbox;
 
 /// How often what a plain link does not promise did not hold.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Seen {
+pub struct DeliveryStats {
     /// Accepted messages that the last reading of their mailbox does not show.
     pub lost: u64,
     /// Messages that a mailbox's last reading shows more than once.
@@ -28,9 +32,9 @@ pub struct Seen {
 }
 
 /// The sends, by receiver and message.
-type Sent<'h> = BTreeMap<(&'h str, &'h Value), Operation<'h>>;
+type SendIndex<'h> = BTreeMap<(&'h str, &'h Value), Operation<'h>>;
 
-fn sent<'h>(operations: &[Operation<'h>]) -> Sent<'h> {
+fn index_sends<'h>(operations: &[Operation<'h>]) -> SendIndex<'h> {
     let sends = operations.iter().filter(|operation| operation.f() == "send");
     let receiver = |send: &Operation<'h>| send.invocation.key.as_text().unwrap_or_default();
     sends.map(|send| ((receiver(send), &send.invocation.value), *send)).collect()
@@ -42,24 +46,24 @@ fn owner<'h>(read: &Operation<'h>) -> &'h str {
 }
 
 /// The messages that a reading shows, each with its sender; `None` for an answer that is no mailbox.
-fn letters(answer: &Value) -> Option<Vec<(&str, &Value)>> {
-    answer
+fn parse_mailbox(response: &Value) -> Option<Vec<(&str, &Value)>> {
+    response
         .as_list()?
         .iter()
-        .map(|letter| match letter.as_list() {
-            Some([Value::Text(from), message]) => Some((from.as_ref(), message)),
+        .map(|entry| match entry.as_list() {
+            Some([Value::Text(sender_name), message]) => Some((sender_name.as_ref(), message)),
             _ => None,
         })
         .collect()
 }
 
 /// The answered readings, each with its answer.
-fn readings<'h>(operations: &[Operation<'h>]) -> Vec<(Operation<'h>, &'h Value)> {
-    let answered = |one: &Operation<'h>| match (one.f(), one.outcome()) {
-        ("read", Outcome::Ok(answer)) => Some((*one, answer)),
+fn successful_reads<'h>(operations: &[Operation<'h>]) -> Vec<(Operation<'h>, &'h Value)> {
+    let with_response = |op: &Operation<'h>| match (op.f(), op.outcome()) {
+        ("read", Outcome::Ok(response)) => Some((*op, response)),
         _ => None,
     };
-    operations.iter().filter_map(answered).collect()
+    operations.iter().filter_map(with_response).collect()
 }
 
 /// Whether `first` was accepted before `second` was sent.
@@ -68,50 +72,58 @@ fn precedes(first: &Operation<'_>, second: &Operation<'_>) -> bool {
 }
 
 /// The first message that comes behind a later one of the same sender, after that one.
-fn reordered<'h>(letters: &[Operation<'h>]) -> Option<[Operation<'h>; 2]> {
+fn find_reordering<'h>(arrivals: &[Operation<'h>]) -> Option<[Operation<'h>; 2]> {
     // The latest by its invocation of what came before, for each sender: if any of them is too early, it is.
     let mut latest: BTreeMap<&str, Operation<'_>> = BTreeMap::new();
-    letters.iter().find_map(|letter| {
-        let before = latest.entry(letter.invocation.node.as_deref()?).or_insert(*letter);
-        if precedes(letter, before) {
-            return Some([*before, *letter]);
+    arrivals.iter().find_map(|send| {
+        let latest_send = latest.entry(send.invocation.node.as_deref()?).or_insert(*send);
+        if precedes(send, latest_send) {
+            return Some([*latest_send, *send]);
         }
-        if letter.invoked_at > before.invoked_at {
-            *before = *letter;
+        if send.invoked_at > latest_send.invoked_at {
+            *latest_send = *send;
         }
         None
     })
 }
 
 /// What contradicts a reading.
-fn contradiction<'h>(read: &Operation<'h>, sends: &Sent<'h>, shown: &[(&str, &'h Value)]) -> Option<Finding> {
-    let (at, owner) = (read.index(), owner(read));
-    let mut first: Vec<Operation<'_>> = Vec::new();
-    let mut known = std::collections::BTreeSet::new();
-    for (from, message) in shown {
+fn check_read<'h>(read: &Operation<'h>, sends: &SendIndex<'h>, entries: &[(&str, &'h Value)]) -> Option<Finding> {
+    let (read_index, owner) = (read.index(), owner(read));
+    let mut first_arrivals: Vec<Operation<'_>> = Vec::new();
+    let mut seen_messages = std::collections::BTreeSet::new();
+    for (sender_name, message) in entries {
         let send = sends
             .get(&(owner, *message))
             .filter(|send| send.outcome() != Outcome::Fail && Some(send.invoked_at) < read.completed_at);
         match send {
-            Some(send) if send.invocation.node.as_deref() == Some(from) => {
-                if known.insert(*message) {
-                    first.push(*send);
+            Some(send) if send.invocation.node.as_deref() == Some(sender_name) => {
+                if seen_messages.insert(*message) {
+                    first_arrivals.push(*send);
                 }
             }
             _ => {
-                let anomaly =
-                    MailboxAnomaly::Phantom { read: at, sender: (*from).to_owned(), message: (*message).clone() };
-                return Some(finding("phantom", anomaly, &[], read));
+                let anomaly = MailboxAnomaly::Phantom {
+                    read: read_index,
+                    sender: (*sender_name).to_owned(),
+                    message: (*message).clone(),
+                };
+                return Some(build_finding("phantom", anomaly, &[], read));
             }
         }
     }
-    let [later, earlier] = reordered(&first)?;
+    let [later, earlier] = find_reordering(&first_arrivals)?;
     let sender = earlier.invocation.node.as_deref()?.to_owned();
     let sends = [earlier, later].map(|send| (send.index(), send.invocation.value.clone()));
-    Some(finding("reordered", MailboxAnomaly::Reordered { read: at, sender, sends }, &[earlier, later], read))
+    Some(build_finding(
+        "reordered",
+        MailboxAnomaly::Reordered { read: read_index, sender, sends },
+        &[earlier, later],
+        read,
+    ))
 }
 
-fn finding(name: &str, anomaly: MailboxAnomaly, sends: &[Operation<'_>], read: &Operation<'_>) -> Finding {
+fn build_finding(name: &str, anomaly: MailboxAnomaly, sends: &[Operation<'_>], read: &Operation<'_>) -> Finding {
     let describe = |send: &Operation<'_>| {
         let node = send.invocation.node.as_deref().unwrap_or("a node");
         format!("#{}: {node} sent {}", send.index(), send.invocation.value)
@@ -137,28 +149,28 @@ fn finding(name: &str, anomaly: MailboxAnomaly, sends: &[Operation<'_>], read: &
 
 impl Mailbox {
     /// How often what is not promised did not hold; an `Err` if the history can't be paired.
-    pub fn seen(&self, history: &History) -> Result<Seen, Unpaired> {
+    pub fn delivery_stats(&self, history: &History) -> Result<DeliveryStats, PairingError> {
         let operations = history.operations()?;
-        let sent = sent(&operations);
-        let mut last: BTreeMap<&str, Vec<(&str, &Value)>> = BTreeMap::new();
-        for (read, answer) in readings(&operations) {
-            last.insert(owner(&read), letters(answer).unwrap_or_default());
+        let send_index = index_sends(&operations);
+        let mut last_reads: BTreeMap<&str, Vec<(&str, &Value)>> = BTreeMap::new();
+        for (read, response) in successful_reads(&operations) {
+            last_reads.insert(owner(&read), parse_mailbox(response).unwrap_or_default());
         }
-        let mut seen = Seen::default();
-        for ((to, message), send) in &sent {
-            let Some(shown) = last.get(to) else { continue };
-            let times = shown.iter().filter(|(_, shown)| shown == message).count();
-            seen.lost += u64::from(times == 0 && matches!(send.outcome(), Outcome::Ok(_)));
-            seen.duplicated += u64::from(times > 1);
+        let mut stats = DeliveryStats::default();
+        for ((receiver, message), send) in &send_index {
+            let Some(contents) = last_reads.get(receiver) else { continue };
+            let copies = contents.iter().filter(|(_, contents)| contents == message).count();
+            stats.lost += u64::from(copies == 0 && matches!(send.outcome(), Outcome::Ok(_)));
+            stats.duplicated += u64::from(copies > 1);
         }
-        for (to, shown) in &last {
-            let crossed = |pair: &&[(&str, &Value)]| {
-                let [first, second] = [pair[0], pair[1]].map(|(_, message)| sent.get(&(*to, message)));
+        for (receiver, contents) in &last_reads {
+            let is_out_of_order = |pair: &&[(&str, &Value)]| {
+                let [first, second] = [pair[0], pair[1]].map(|(_, message)| send_index.get(&(*receiver, message)));
                 pair[0].0 != pair[1].0 && first.zip(second).is_some_and(|(first, second)| precedes(second, first))
             };
-            seen.crossed += shown.windows(2).filter(crossed).count() as u64;
+            stats.crossed += contents.windows(2).filter(is_out_of_order).count() as u64;
         }
-        Ok(seen)
+        Ok(stats)
     }
 }
 
@@ -176,22 +188,22 @@ impl Checker for Mailbox {
             Ok(operations) => operations,
             Err(unpaired) => return unpaired.into(),
         };
-        let sent = sent(&operations);
-        if sent.len() < operations.iter().filter(|operation| operation.f() == "send").count() {
+        let send_index = index_sends(&operations);
+        if send_index.len() < operations.iter().filter(|operation| operation.f() == "send").count() {
             return Verdict::Unknown(Cause::Undecided("a message was sent twice; messages must be unique".into()));
         }
-        let (mut all, mut unreadable, mut tested) = (Vec::new(), None, false);
-        for (read, answer) in readings(&operations) {
-            let Some(shown) = letters(answer) else {
-                let why =
-                    || format!("#{} returned {answer}, which is not a list of [sender message] pairs", read.index());
-                unreadable.get_or_insert_with(why);
+        let (mut violations, mut decode_error, mut tested) = (Vec::new(), None, false);
+        for (read, response) in successful_reads(&operations) {
+            let Some(entries) = parse_mailbox(response) else {
+                let reason =
+                    || format!("#{} returned {response}, which is not a list of [sender message] pairs", read.index());
+                decode_error.get_or_insert_with(reason);
                 continue;
             };
-            tested |= shown.len() > 1;
-            all.extend(contradiction(&read, &sent, &shown));
+            tested |= entries.len() > 1;
+            violations.extend(check_read(&read, &send_index, &entries));
         }
-        Verdict::found(record(all, findings), unreadable, || {
+        Verdict::from_violations(record(violations, findings), decode_error, || {
             if tested { Verdict::VALID } else { Verdict::vacuous("no mailbox contained two messages") }
         })
     }
@@ -200,7 +212,7 @@ impl Checker for Mailbox {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::drawing::{anomalies, draw};
+    use crate::history::notation::{anomalies, parse_history};
 
     const SENT: &str = "1@a invoke send c=m1\n1@a ok send c=m1\n1@a invoke send c=m2\n1@a ok send c=m2\n\
                         1@b invoke send c=m3\n1@b ok send c=m3\n";
@@ -218,30 +230,31 @@ mod tests {
         assert_eq!(check("[a m1] [a m2]"), "valid");
         assert_eq!(check("[a m2] [a m1]"), "reordered");
         assert_eq!(check("[b m3] [a m2] [b m3] [a m1]"), "reordered");
-        let together = "1@a invoke send c=m1\n2@a invoke send c=m2\n1@a ok send c=m1\n2@a ok send c=m2\n";
-        let shown = "9@c invoke read\n9@c ok read [[a m2] [a m1]]";
-        assert_eq!(anomalies(&Mailbox, &format!("{together}{shown}")), "valid");
+        let concurrent_sends = "1@a invoke send c=m1\n2@a invoke send c=m2\n1@a ok send c=m1\n2@a ok send c=m2\n";
+        let reversed_read = "9@c invoke read\n9@c ok read [[a m2] [a m1]]";
+        assert_eq!(anomalies(&Mailbox, &format!("{concurrent_sends}{reversed_read}")), "valid");
     }
 
     #[test]
-    fn what_is_not_promised_is_counted_and_not_judged() {
-        let seen = |mailbox: &str| {
-            let Seen { lost, duplicated, crossed } = Mailbox.seen(&draw(&read(mailbox))).unwrap();
+    fn allowed_anomalies_are_counted_but_valid() {
+        let verdict_and_stats = |mailbox: &str| {
+            let DeliveryStats { lost, duplicated, crossed } =
+                Mailbox.delivery_stats(&parse_history(&read(mailbox))).unwrap();
             (check(mailbox), lost, duplicated, crossed)
         };
-        assert_eq!(seen("[a m1] [a m2] [b m3]"), ("valid".into(), 0, 0, 0));
-        assert_eq!(seen("[a m2] [b m3]"), ("valid".into(), 1, 0, 0));
-        assert_eq!(seen("[a m1] [a m2] [a m1] [b m3]"), ("valid".into(), 0, 1, 0));
-        assert_eq!(seen("[b m3] [a m1] [a m2]"), ("valid".into(), 0, 0, 1));
+        assert_eq!(verdict_and_stats("[a m1] [a m2] [b m3]"), ("valid".into(), 0, 0, 0));
+        assert_eq!(verdict_and_stats("[a m2] [b m3]"), ("valid".into(), 1, 0, 0));
+        assert_eq!(verdict_and_stats("[a m1] [a m2] [a m1] [b m3]"), ("valid".into(), 0, 1, 0));
+        assert_eq!(verdict_and_stats("[b m3] [a m1] [a m2]"), ("valid".into(), 0, 0, 1));
     }
 
     #[test]
-    fn what_nobody_sent_does_not_arrive() {
+    fn rejects_a_message_that_was_never_sent() {
         assert_eq!(check("[a m1] [a m9]"), "phantom");
         assert_eq!(check("[b m1]"), "phantom");
         assert_eq!(anomalies(&Mailbox, "9@c invoke read\n9@c ok read []"), "vacuous");
-        let strange = "9@c invoke read\n9@c ok read soon";
-        assert_eq!(anomalies(&Mailbox, strange), "unknown");
-        assert_eq!(anomalies(&Mailbox, &format!("{strange}\n{}", read("[b m1]"))), "phantom");
+        let undecodable = "9@c invoke read\n9@c ok read soon";
+        assert_eq!(anomalies(&Mailbox, undecodable), "unknown");
+        assert_eq!(anomalies(&Mailbox, &format!("{undecodable}\n{}", read("[b m1]"))), "phantom");
     }
 }

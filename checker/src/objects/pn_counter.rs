@@ -21,12 +21,12 @@ pub struct PnCounter {
 }
 
 /// Where the last increment ends, or begins if nobody knows how it ended.
-fn last_change(operations: &[Operation<'_>]) -> Option<usize> {
-    let end = |operation: &Operation<'_>| match operation.outcome() {
+fn last_update_position(operations: &[Operation<'_>]) -> Option<usize> {
+    let end_position = |operation: &Operation<'_>| match operation.outcome() {
         Outcome::Info => operation.invoked_at,
         _ => operation.completed_at.unwrap_or(operation.invoked_at),
     };
-    operations.iter().filter(|operation| amount(operation).is_some()).map(end).max()
+    operations.iter().filter(|operation| amount(operation).is_some()).map(end_position).max()
 }
 
 impl Checker for PnCounter {
@@ -43,24 +43,25 @@ impl Checker for PnCounter {
             Ok(operations) => operations,
             Err(unpaired) => return unpaired.into(),
         };
-        let last = last_change(&operations);
-        let early = |operation: &Operation<'_>| match self.settled_from {
-            Some(from) => operation.index() < from,
-            None => Some(operation.invoked_at) < last,
+        let last_update = last_update_position(&operations);
+        let is_early = |operation: &Operation<'_>| match self.settled_from {
+            Some(start_index) => operation.index() < start_index,
+            None => Some(operation.invoked_at) < last_update,
         };
         let reads = || operations.iter().filter(|operation| operation.f() == "read");
         // an early read may miss anything: it claims nothing
-        let dropped: BTreeSet<usize> = reads()
-            .filter(|read| early(read))
+        let dropped_events: BTreeSet<usize> = reads()
+            .filter(|read| is_early(read))
             .flat_map(|read| [Some(read.invoked_at), read.completed_at])
             .flatten()
             .collect();
-        let finals = reads().filter(|read| !early(read) && matches!(read.outcome(), Outcome::Ok(_))).count();
-        if finals == 0 {
+        let final_read_count =
+            reads().filter(|read| !is_early(read) && matches!(read.outcome(), Outcome::Ok(_))).count();
+        if final_read_count == 0 {
             return Verdict::vacuous("no read succeeded after the last increment");
         }
-        let kept = history.events.iter().enumerate().filter(|(at, _)| !dropped.contains(at));
-        let history = History { events: kept.map(|(_, event)| event.clone()).collect() };
+        let kept_events = history.events.iter().enumerate().filter(|(position, _)| !dropped_events.contains(position));
+        let history = History { events: kept_events.map(|(_, event)| event.clone()).collect() };
         Counter { initial: self.initial, settled_from: Some(0), may_lag: false }.check_with_findings(&history, findings)
     }
 }
@@ -68,7 +69,7 @@ impl Checker for PnCounter {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::drawing::anomalies;
+    use crate::history::notation::anomalies;
 
     fn check(lines: &str) -> String {
         anomalies(&PnCounter::default(), lines)
@@ -86,7 +87,7 @@ mod tests {
     }
 
     #[test]
-    fn early_reads_may_miss_anything() {
+    fn early_reads_are_ignored() {
         assert_eq!(check(&format!("1 invoke read\n1 ok read 9\n{ADDED}1 invoke read\n1 ok read 5")), "valid");
         assert_eq!(check(&format!("1 invoke read\n1 ok read 9\n{ADDED}")), "vacuous");
     }

@@ -23,13 +23,13 @@ pub struct Presence {
 
 /// What is known of a member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Fate {
+enum MemberStatus {
     /// It must be shown.
-    Lives,
+    Alive,
     /// It must not be shown.
     Gone,
     /// Nobody knows.
-    Unsure,
+    Unknown,
 }
 
 /// A member: how it joined, and how it left, if it did.
@@ -40,18 +40,20 @@ struct Member<'h> {
 }
 
 impl<'h> Member<'h> {
-    fn fate(&self, stops: &BTreeMap<&str, Vec<usize>>) -> Fate {
-        let Some(join) = self.join.filter(|join| join.outcome() != Outcome::Fail) else { return Fate::Gone };
-        let left = self.leave.map(|leave| leave.outcome());
+    fn status(&self, stops: &BTreeMap<&str, Vec<usize>>) -> MemberStatus {
+        let Some(join) = self.join.filter(|join| join.outcome() != Outcome::Fail) else { return MemberStatus::Gone };
+        let leave_outcome = self.leave.map(|leave| leave.outcome());
         let node = join.invocation.node.as_deref().unwrap_or_default();
         let stops = stops.get(node).map_or(&[][..], Vec::as_slice);
-        let stopped_after = |at: usize| stops.last().is_some_and(|&last| last > at);
+        let stopped_after = |position: usize| stops.last().is_some_and(|&last_stop| last_stop > position);
         match (join.outcome(), join.completed_at) {
-            (_, _) if left == Some(Outcome::Ok(&Value::Bool(true))) => Fate::Gone,
-            (Outcome::Ok(_), Some(joined)) if stopped_after(joined) => Fate::Gone,
-            (Outcome::Ok(_), _) if stopped_after(join.invoked_at) || left == Some(Outcome::Info) => Fate::Unsure,
-            (Outcome::Ok(_), _) => Fate::Lives,
-            _ => Fate::Unsure,
+            (_, _) if leave_outcome == Some(Outcome::Ok(&Value::Bool(true))) => MemberStatus::Gone,
+            (Outcome::Ok(_), Some(joined_at)) if stopped_after(joined_at) => MemberStatus::Gone,
+            (Outcome::Ok(_), _) if stopped_after(join.invoked_at) || leave_outcome == Some(Outcome::Info) => {
+                MemberStatus::Unknown
+            }
+            (Outcome::Ok(_), _) => MemberStatus::Alive,
+            _ => MemberStatus::Unknown,
         }
     }
 
@@ -60,9 +62,9 @@ impl<'h> Member<'h> {
     }
 
     /// Returns why a member whose fate is `Gone` must not be listed.
-    fn end(&self) -> MemberProblem {
+    fn departure_reason(&self) -> MemberProblem {
         let Some(join) = self.join.filter(|join| join.outcome() != Outcome::Fail) else {
-            return MemberProblem::NeverJoined { attempts: self.operations().map(|it| it.index()).collect() };
+            return MemberProblem::NeverJoined { attempts: self.operations().map(|op| op.index()).collect() };
         };
         if let Some(leave) = self.leave.filter(|leave| leave.outcome() == Outcome::Ok(&Value::Bool(true))) {
             return MemberProblem::Left { join: join.index(), leave: leave.index() };
@@ -75,10 +77,10 @@ impl<'h> Member<'h> {
 /// The members of each group, by their names.
 type Groups<'h> = BTreeMap<&'h Value, BTreeMap<&'h Value, Member<'h>>>;
 
-fn groups<'h>(operations: &[Operation<'h>]) -> Result<Groups<'h>, String> {
+fn collect_groups<'h>(operations: &[Operation<'h>]) -> Result<Groups<'h>, String> {
     let mut groups = Groups::new();
     for operation in operations {
-        let slot = |member: &mut Member<'h>| match operation.f() {
+        let replace_operation = |member: &mut Member<'h>| match operation.f() {
             "join" => member.join.replace(*operation),
             _ => member.leave.replace(*operation),
         };
@@ -86,10 +88,10 @@ fn groups<'h>(operations: &[Operation<'h>]) -> Result<Groups<'h>, String> {
             continue;
         }
         let members = groups.entry(&operation.invocation.key).or_default();
-        if let Some(before) = slot(members.entry(&operation.invocation.value).or_default()) {
-            let (f, member, before) = (operation.f(), &operation.invocation.value, before.index());
+        if let Some(previous) = replace_operation(members.entry(&operation.invocation.value).or_default()) {
+            let (f, member, previous) = (operation.f(), &operation.invocation.value, previous.index());
             return Err(format!(
-                "#{}: a second {f} of {member} after #{before}; each member may join and leave only once",
+                "#{}: a second {f} of {member} after #{previous}; each member may join and leave only once",
                 operation.index()
             ));
         }
@@ -100,45 +102,57 @@ fn groups<'h>(operations: &[Operation<'h>]) -> Result<Groups<'h>, String> {
 /// A read that is judged, with the members that it shows.
 struct Read<'h> {
     operation: Operation<'h>,
-    shown: BTreeSet<&'h Value>,
+    members: BTreeSet<&'h Value>,
 }
 
 impl Presence {
-    fn contradictions<'h>(
+    fn check_read<'h>(
         read: &Read<'h>,
         members: &BTreeMap<&'h Value, Member<'h>>,
         stops: &BTreeMap<&str, Vec<usize>>,
     ) -> Option<Finding> {
-        if let Some(stranger) = read.shown.iter().find(|member| !members.contains_key(*member)) {
-            return Some(finding("phantom", stranger, MemberProblem::NeverJoined { attempts: Vec::new() }, &[], read));
+        if let Some(unknown_member) = read.members.iter().find(|member| !members.contains_key(*member)) {
+            return Some(build_finding(
+                "phantom",
+                unknown_member,
+                MemberProblem::NeverJoined { attempts: Vec::new() },
+                &[],
+                read,
+            ));
         }
         members.iter().find_map(|(name, member)| {
-            let (kind, problem) = match (member.fate(stops), read.shown.contains(*name)) {
-                (Fate::Lives, false) => {
+            let (kind, problem) = match (member.status(stops), read.members.contains(*name)) {
+                (MemberStatus::Alive, false) => {
                     let leave = member.leave.map(|leave| leave.index());
                     ("lost-member", MemberProblem::Missing { join: member.join?.index(), leave })
                 }
-                (Fate::Gone, true) => ("dead-member", member.end()),
+                (MemberStatus::Gone, true) => ("dead-member", member.departure_reason()),
                 _ => return None,
             };
-            Some(finding(kind, name, problem, &member.operations().collect::<Vec<_>>(), read))
+            Some(build_finding(kind, name, problem, &member.operations().collect::<Vec<_>>(), read))
         })
     }
 }
 
-fn finding(name: &str, member: &Value, problem: MemberProblem, known: &[Operation<'_>], read: &Read<'_>) -> Finding {
-    let end = match &problem {
+fn build_finding(
+    name: &str,
+    member: &Value,
+    problem: MemberProblem,
+    related_ops: &[Operation<'_>],
+    read: &Read<'_>,
+) -> Finding {
+    let death_step = match &problem {
         MemberProblem::Died { node, .. } => Some(format!("{node} was then stopped, which killed {member}")),
         _ => None,
     };
-    let describe = |one: &Operation<'_>| {
-        let node = one.invocation.node.as_deref().unwrap_or("a node");
-        format!("#{}: {} {} at {node}", one.index(), one.f(), one.invocation.value)
+    let describe = |op: &Operation<'_>| {
+        let node = op.invocation.node.as_deref().unwrap_or("a node");
+        format!("#{}: {} {} at {node}", op.index(), op.f(), op.invocation.value)
     };
     let evidence = Evidence {
         anomaly: name.to_owned(),
-        operations: known.iter().chain([&read.operation]).map(Operation::index).collect(),
-        steps: known.iter().map(describe).chain(end).collect(),
+        operations: related_ops.iter().chain([&read.operation]).map(Operation::index).collect(),
+        steps: related_ops.iter().map(describe).chain(death_step).collect(),
         culprit: Some(read.operation.index()),
         key: read.operation.invocation.key.as_key(),
         ..Evidence::default()
@@ -160,38 +174,42 @@ impl Checker for Presence {
             Ok(operations) => operations,
             Err(unpaired) => return unpaired.into(),
         };
-        let groups = match groups(&operations) {
+        let groups = match collect_groups(&operations) {
             Ok(groups) => groups,
-            Err(why) => return Verdict::Unknown(Cause::Undecided(why)),
+            Err(reason) => return Verdict::Unknown(Cause::Undecided(reason)),
         };
-        let stops = Monotonic { forgetful: self.deadly }.all_stops(history, &operations);
-        let (none, mut all, mut unreadable) = (BTreeMap::new(), Vec::new(), None);
-        let mut first: BTreeMap<&Value, Read<'_>> = BTreeMap::new();
-        for operation in operations.iter().filter(|one| one.f() == "read" && one.index() >= self.settled_from) {
-            let Outcome::Ok(answer) = operation.outcome() else { continue };
-            let Some(shown) = answer.as_list() else {
-                let why = || format!("#{} returned {answer}, which is not a list of members", operation.index());
-                unreadable.get_or_insert_with(why);
+        let stops = Monotonic { forgetful: self.deadly }.stop_positions_by_node(history, &operations);
+        let (empty_group, mut violations, mut decode_error) = (BTreeMap::new(), Vec::new(), None);
+        let mut first_reads: BTreeMap<&Value, Read<'_>> = BTreeMap::new();
+        for operation in operations.iter().filter(|op| op.f() == "read" && op.index() >= self.settled_from) {
+            let Outcome::Ok(response) = operation.outcome() else { continue };
+            let Some(listed) = response.as_list() else {
+                let reason = || format!("#{} returned {response}, which is not a list of members", operation.index());
+                decode_error.get_or_insert_with(reason);
                 continue;
             };
             let key = &operation.invocation.key;
-            let read = Read { operation: *operation, shown: shown.iter().collect() };
-            let wrong = Presence::contradictions(&read, groups.get(key).unwrap_or(&none), &stops);
-            let other = first.get(key).filter(|first| first.shown != read.shown);
-            let differs = || {
-                let other = other?;
-                let member = other.shown.symmetric_difference(&read.shown).next()?;
+            let read = Read { operation: *operation, members: listed.iter().collect() };
+            let violation = Presence::check_read(&read, groups.get(key).unwrap_or(&empty_group), &stops);
+            let differing_read = first_reads.get(key).filter(|first_reads| first_reads.members != read.members);
+            let divergence = || {
+                let differing_read = differing_read?;
+                let member = differing_read.members.symmetric_difference(&read.members).next()?;
                 let problem = MemberProblem::Disputed {
-                    other: other.operation.index(),
-                    is_in_other: other.shown.contains(member),
+                    other: differing_read.operation.index(),
+                    is_in_other: differing_read.members.contains(member),
                 };
-                Some(finding("divergence", member, problem, &[other.operation], &read))
+                Some(build_finding("divergence", member, problem, &[differing_read.operation], &read))
             };
-            all.extend(wrong.or_else(differs));
-            first.entry(key).or_insert(read);
+            violations.extend(violation.or_else(divergence));
+            first_reads.entry(key).or_insert(read);
         }
-        Verdict::found(record(all, findings), unreadable, || {
-            if first.is_empty() { Verdict::vacuous("no group was read after the settle time") } else { Verdict::VALID }
+        Verdict::from_violations(record(violations, findings), decode_error, || {
+            if first_reads.is_empty() {
+                Verdict::vacuous("no group was read after the settle time")
+            } else {
+                Verdict::VALID
+            }
         })
     }
 }
@@ -199,64 +217,64 @@ impl Checker for Presence {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::drawing::draw;
+    use crate::history::notation::parse_history;
     use crate::{Event, Kind};
 
     /// The verdict on what is drawn before a read at `b` that shows `members`; a leave that is drawn `ok` was of one who was there.
-    fn check(before: &str, members: &str) -> String {
-        let mut history = draw(&format!("{before}\n9@b invoke read g=nil\n9@b ok read g=[{members}]"));
-        let left = |event: &&mut Event| event.f.as_ref() == "leave" && event.kind == Kind::Ok;
-        history.events.iter_mut().filter(left).for_each(|event| event.value = Value::Bool(true));
+    fn check(prefix: &str, members: &str) -> String {
+        let mut history = parse_history(&format!("{prefix}\n9@b invoke read g=nil\n9@b ok read g=[{members}]"));
+        let is_ok_leave = |event: &&mut Event| event.f.as_ref() == "leave" && event.kind == Kind::Ok;
+        history.events.iter_mut().filter(is_ok_leave).for_each(|event| event.value = Value::Bool(true));
         match (Presence { settled_from: 0, deadly: &["crash"] }).check(&history) {
             Verdict::Valid { .. } => "valid".into(),
             Verdict::Unknown(_) => "unknown".into(),
-            Verdict::Invalid(all) => all[0].anomaly.clone(),
+            Verdict::Invalid(evidence) => evidence[0].anomaly.clone(),
         }
     }
 
     const JOINED: &str = "1@a invoke join g=m\n1@a ok join g=m";
 
     #[test]
-    fn a_live_member_is_shown_and_nobody_else() {
+    fn a_read_lists_exactly_the_live_members() {
         assert_eq!(check(JOINED, "m"), "valid");
         assert_eq!(check(JOINED, ""), "lost-member");
         assert_eq!(check(JOINED, "m n"), "phantom");
         assert_eq!(check("1@a invoke join g=m\n1@a fail join g=m", "m"), "dead-member");
-        for shown in ["", "m"] {
-            assert_eq!(check("1@a invoke join g=m\n1@a info join g=m", shown), "valid");
+        for members in ["", "m"] {
+            assert_eq!(check("1@a invoke join g=m\n1@a info join g=m", members), "valid");
         }
         assert_eq!(check(&format!("{JOINED}\n{JOINED}"), "m"), "unknown");
     }
 
     #[test]
-    fn who_left_or_died_with_its_node_is_gone() {
-        let left = format!("{JOINED}\n2@a invoke leave g=m\n2@a ok leave g=m");
-        assert_eq!(check(&left, ""), "valid");
-        assert_eq!(check(&left, "m"), "dead-member");
-        for shown in ["", "m"] {
-            assert_eq!(check(&left.replace("2@a ok", "2@a info"), shown), "valid");
+    fn a_member_that_left_or_crashed_is_not_listed() {
+        let after_leave = format!("{JOINED}\n2@a invoke leave g=m\n2@a ok leave g=m");
+        assert_eq!(check(&after_leave, ""), "valid");
+        assert_eq!(check(&after_leave, "m"), "dead-member");
+        for members in ["", "m"] {
+            assert_eq!(check(&after_leave.replace("2@a ok", "2@a info"), members), "valid");
         }
         let crashed = |node: &str| format!("{JOINED}\n~ info crash 0:{node}");
         assert_eq!(check(&crashed("a"), "m"), "dead-member");
         assert_eq!(check(&crashed("a"), ""), "valid");
         assert_eq!(check(&crashed("b"), ""), "lost-member");
-        for shown in ["", "m"] {
-            let on_its_way = "1@a invoke join g=m\n~ info crash 0:a\n1@a ok join g=m";
-            assert_eq!(check(on_its_way, shown), "valid");
+        for members in ["", "m"] {
+            let crash_during_join = "1@a invoke join g=m\n~ info crash 0:a\n1@a ok join g=m";
+            assert_eq!(check(crash_during_join, members), "valid");
         }
     }
 
     #[test]
-    fn all_nodes_show_the_same() {
-        let unsure = "1@a invoke join g=m\n1@a info join g=m\n8@a invoke read g=nil\n8@a ok read g=[m]";
-        assert_eq!(check(unsure, "m"), "valid");
-        assert_eq!(check(unsure, ""), "divergence");
+    fn all_nodes_list_the_same_members() {
+        let timed_out_join = "1@a invoke join g=m\n1@a info join g=m\n8@a invoke read g=nil\n8@a ok read g=[m]";
+        assert_eq!(check(timed_out_join, "m"), "valid");
+        assert_eq!(check(timed_out_join, ""), "divergence");
     }
 
     #[test]
-    fn an_answer_that_is_no_list_hides_no_wrong_one() {
-        let strange = format!("{JOINED}\n8@a invoke read g=nil\n8@a ok read g=soon");
-        assert_eq!(check(&strange, "m"), "unknown");
-        assert_eq!(check(&strange, "m n"), "phantom");
+    fn an_undecodable_read_does_not_hide_a_violation() {
+        let undecodable = format!("{JOINED}\n8@a invoke read g=nil\n8@a ok read g=soon");
+        assert_eq!(check(&undecodable, "m"), "unknown");
+        assert_eq!(check(&undecodable, "m n"), "phantom");
     }
 }

@@ -19,21 +19,21 @@ pub struct RunsOnce {
 
 impl RunsOnce {
     /// Why an answer can't be: the anomaly, what is wrong, and the operation that it contradicts, if it is one.
-    fn contradiction<'h>(
+    fn check_lookup<'h>(
         lookup: u64,
         nodes: &[Value],
-        started: Option<&Operation<'h>>,
-        first: Option<&(Operation<'h>, &[Value])>,
+        start_op: Option<&Operation<'h>>,
+        first_lookup: Option<&(Operation<'h>, &[Value])>,
     ) -> Option<(&'static str, PlacementAnomaly, Option<u64>)> {
-        match (nodes, started, first) {
+        match (nodes, start_op, first_lookup) {
             ([], Some(start), _) => Some((
                 "not-running",
                 PlacementAnomaly::NotRunning { start: start.index(), lookup },
                 Some(start.index()),
             )),
-            ([_], _, Some((other, elsewhere))) if *elsewhere != nodes => {
-                let lookups = [(other.index(), elsewhere.to_vec()), (lookup, nodes.to_vec())];
-                Some(("divergence", PlacementAnomaly::Disputed(lookups), Some(other.index())))
+            ([_], _, Some((other_lookup, other_nodes))) if *other_nodes != nodes => {
+                let lookups = [(other_lookup.index(), other_nodes.to_vec()), (lookup, nodes.to_vec())];
+                Some(("divergence", PlacementAnomaly::Disputed(lookups), Some(other_lookup.index())))
             }
             ([] | [_], ..) => None,
             _ => Some(("runs-twice", PlacementAnomaly::RunsTwice { lookup, nodes: nodes.to_vec() }, None)),
@@ -55,30 +55,32 @@ impl Checker for RunsOnce {
             Ok(operations) => operations,
             Err(unpaired) => return unpaired.into(),
         };
-        let (mut all, mut unreadable) = (Vec::new(), None);
-        let mut started: BTreeMap<&Value, Operation<'_>> = BTreeMap::new();
-        let mut first: BTreeMap<&Value, (Operation<'_>, &[Value])> = BTreeMap::new();
+        let (mut violations, mut decode_error) = (Vec::new(), None);
+        let mut starts: BTreeMap<&Value, Operation<'_>> = BTreeMap::new();
+        let mut first_lookups: BTreeMap<&Value, (Operation<'_>, &[Value])> = BTreeMap::new();
         for operation in &operations {
-            let (key, Outcome::Ok(answer)) = (&operation.invocation.key, operation.outcome()) else { continue };
+            let (key, Outcome::Ok(response)) = (&operation.invocation.key, operation.outcome()) else { continue };
             if operation.f() == "start" {
-                started.entry(key).or_insert(*operation);
+                starts.entry(key).or_insert(*operation);
             }
             if operation.f() != "where" || operation.index() < self.settled_from {
                 continue;
             }
-            let Some(nodes) = answer.as_list() else {
-                let why = || format!("#{} returned {answer}, which is not a list of nodes", operation.index());
-                unreadable.get_or_insert_with(why);
+            let Some(nodes) = response.as_list() else {
+                let reason = || format!("#{} returned {response}, which is not a list of nodes", operation.index());
+                decode_error.get_or_insert_with(reason);
                 continue;
             };
-            let before = started.get(key).filter(|start| start.completed_at < Some(operation.invoked_at));
-            if let Some(wrong) = RunsOnce::contradiction(operation.index(), nodes, before, first.get(key)) {
-                all.push(finding(operation, wrong));
+            let earlier_start = starts.get(key).filter(|start| start.completed_at < Some(operation.invoked_at));
+            if let Some(violation) =
+                RunsOnce::check_lookup(operation.index(), nodes, earlier_start, first_lookups.get(key))
+            {
+                violations.push(build_finding(operation, violation));
             }
-            first.entry(key).or_insert((*operation, nodes));
+            first_lookups.entry(key).or_insert((*operation, nodes));
         }
-        Verdict::found(record(all, findings), unreadable, || {
-            if first.is_empty() {
+        Verdict::from_violations(record(violations, findings), decode_error, || {
+            if first_lookups.is_empty() {
                 Verdict::vacuous("no process was located after the settle time")
             } else {
                 Verdict::VALID
@@ -87,12 +89,15 @@ impl Checker for RunsOnce {
     }
 }
 
-fn finding(asked: &Operation<'_>, (name, anomaly, other): (&str, PlacementAnomaly, Option<u64>)) -> Finding {
-    let (at, process) = (asked.index(), &asked.invocation.key);
+fn build_finding(
+    lookup: &Operation<'_>,
+    (name, anomaly, conflicting_op): (&str, PlacementAnomaly, Option<u64>),
+) -> Finding {
+    let (index, process) = (lookup.index(), &lookup.invocation.key);
     let evidence = Evidence {
         anomaly: name.to_owned(),
-        operations: other.into_iter().chain([at]).collect(),
-        culprit: Some(at),
+        operations: conflicting_op.into_iter().chain([index]).collect(),
+        culprit: Some(index),
         key: process.as_key(),
         ..Evidence::default()
     };
@@ -102,25 +107,28 @@ fn finding(asked: &Operation<'_>, (name, anomaly, other): (&str, PlacementAnomal
 #[cfg(test)]
 mod tests {
     use super::RunsOnce;
-    use crate::history::drawing::anomalies;
+    use crate::history::notation::anomalies;
 
     const STARTED: &str = "0 invoke start c=nil\n0 ok start c=nil\n";
 
     /// The verdict on a process that was started, and then shown at each of these lists of nodes.
-    fn check(before: &str, shown: &[&str]) -> String {
-        let asked = |nodes: &&str| format!("1 invoke where c=nil\n1 ok where c=[{nodes}]\n");
-        anomalies(&RunsOnce { settled_from: 2 }, &(before.to_owned() + &shown.iter().map(asked).collect::<String>()))
+    fn check(prefix: &str, node_lists: &[&str]) -> String {
+        let lookup = |nodes: &&str| format!("1 invoke where c=nil\n1 ok where c=[{nodes}]\n");
+        anomalies(
+            &RunsOnce { settled_from: 2 },
+            &(prefix.to_owned() + &node_lists.iter().map(lookup).collect::<String>()),
+        )
     }
 
     #[test]
-    fn all_show_a_process_at_one_node() {
+    fn all_lookups_find_the_process_on_one_node() {
         assert_eq!(check(STARTED, &["n1", "n1"]), "valid");
         assert_eq!(check(STARTED, &["n1 n2"]), "runs-twice");
         assert_eq!(check(STARTED, &["n1", "n2"]), "divergence");
     }
 
     #[test]
-    fn only_what_was_started_must_run() {
+    fn only_a_started_process_must_be_running() {
         assert_eq!(check(STARTED, &[""]), "not-running");
         assert_eq!(check(&STARTED.replace(" ok ", " info "), &[""]), "valid");
         assert_eq!(
@@ -130,16 +138,16 @@ mod tests {
     }
 
     #[test]
-    fn what_is_shown_before_all_is_quiet_may_be_twice() {
+    fn a_process_may_run_twice_before_settling() {
         let early = "1 invoke where c=nil\n1 ok where c=[n1 n2]\n";
         assert_eq!(check(early, &["n1"]), "valid");
         assert_eq!(check(early, &[]), "vacuous");
     }
 
     #[test]
-    fn an_answer_that_is_no_list_hides_no_wrong_one() {
-        let strange = format!("{STARTED}1 invoke where c=nil\n1 ok where c=soon\n");
-        assert_eq!(check(&strange, &["n1"]), "unknown");
-        assert_eq!(check(&strange, &["n1 n2"]), "runs-twice");
+    fn an_undecodable_lookup_does_not_hide_a_violation() {
+        let undecodable = format!("{STARTED}1 invoke where c=nil\n1 ok where c=soon\n");
+        assert_eq!(check(&undecodable, &["n1"]), "unknown");
+        assert_eq!(check(&undecodable, &["n1 n2"]), "runs-twice");
     }
 }

@@ -13,13 +13,15 @@ use serde::{Deserialize, Serialize};
 
 use crate::finding::data::{SetAnomaly, SetProblem};
 use crate::finding::{Finding, record};
-use crate::history::{Events, Operation, Places, Span, Unpaired, spans};
-use crate::{Cause, Checker, Compact, Event, Evidence, History, Outcome, Value, Verdict};
+use crate::history::{Events, Operation, OperationScratch, PairingError, Span, operation_spans};
+use crate::{Cause, Checker, CompactHistory, Event, Evidence, History, Outcome, Value, Verdict};
 
-use facts::{Elements, Facts, NONE};
+#[doc(hidden)]
+pub use crate::compat::in_objects_set_full::*;
+use facts::{ElementStats, NONE, SetState};
 
 /// At most so many contradictions of one kind are reported in full; the rest are counted.
-const REPORTED: usize = 4;
+const MAX_REPORTS_PER_ANOMALY: usize = 4;
 
 /// The checker: `add` takes an element, `read` answers the list of all; one set for each key.
 #[derive(Clone, Copy, Debug, Default)]
@@ -62,7 +64,7 @@ pub struct Counts {
 /// What became of an element.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Fate {
+pub enum ElementOutcome {
     /// There in the last read that could show it.
     Stable,
     /// Known, and missing from then on.
@@ -94,7 +96,7 @@ pub struct Element {
     /// The last read that doesn't.
     pub last_absent: Option<u64>,
     /// What became of it.
-    pub fate: Fate,
+    pub fate: ElementOutcome,
     /// If it was stale: from the time it was known to the beginning of the last read that missed it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stale_for: Option<Duration>,
@@ -118,33 +120,33 @@ pub struct Report {
 
 impl SetFull {
     /// What became of every element; an `Err` if the history can't be paired.
-    pub fn report(&self, history: &History) -> Result<Report, Unpaired> {
+    pub fn report(&self, history: &History) -> Result<Report, PairingError> {
         self.report_on(history)
     }
 
-    fn report_on(&self, events: &impl Events) -> Result<Report, Unpaired> {
+    fn report_on(&self, events: &impl Events) -> Result<Report, PairingError> {
         let mut report = Report::default();
-        let spans = spans(events)?;
-        let (mut sets, mut places) = (added(events, &spans), Places::default());
+        let spans = operation_spans(events)?;
+        let (mut sets, mut scratch) = (collect_adds(events, &spans), OperationScratch::default());
         for span in spans {
-            let operation = span.see(events, &mut places);
-            let Outcome::Ok(answer) = operation.outcome() else { continue };
-            let refused = answer.as_refused();
-            let shown = match (operation.f(), refused.unwrap_or(answer)) {
+            let operation = span.operation(events, &mut scratch);
+            let Outcome::Ok(response) = operation.outcome() else { continue };
+            let refusal = response.as_refused();
+            let returned_elements = match (operation.f(), refusal.unwrap_or(response)) {
                 ("read", Value::Nil) => &[],
                 ("read", Value::List(items)) => &items[..],
-                ("add", Value::List(items)) if refused.is_some() => &items[..],
+                ("add", Value::List(items)) if refusal.is_some() => &items[..],
                 ("read", _) => {
                     report.unreadable.push(operation.index());
                     continue;
                 }
                 _ => continue,
             };
-            elements(&mut sets, &operation.invocation.key).read(span, shown);
+            set_for_key(&mut sets, &operation.invocation.key).read(span, returned_elements);
         }
         for (key, elements) in &sets {
             for (element, facts) in elements.sorted() {
-                let element = self.element((key, element), facts, &elements.reads, events);
+                let element = self.summarize_element((key, element), facts, &elements.reads, events);
                 report.counts.add(&element, facts);
                 report.elements.push(element);
             }
@@ -153,104 +155,110 @@ impl SetFull {
     }
 
     /// One element's story. Reads are in the order of their invocations, so that of those that miss it only the last can tell.
-    fn element(
+    fn summarize_element(
         &self,
         (key, element): (&Value, &Value),
-        facts: &Facts,
+        facts: &ElementStats,
         reads: &[Span],
         events: &impl Events,
     ) -> Element {
-        let index = |at: u32| (at != NONE).then(|| events.index(at as usize));
-        let time = |at: u32| events.see(at as usize, &mut Event::nothing()).time;
-        let read = |rank: u32| index(reads.get(rank as usize)?.invoked_at);
-        let mut story = Element {
+        let index_at = |position: u32| (position != NONE).then(|| events.index(position as usize));
+        let time_at = |position: u32| events.see(position as usize, &mut Event::placeholder()).time;
+        let read_index = |rank: u32| index_at(reads.get(rank as usize)?.invoked_at);
+        let mut summary = Element {
             key: key.as_key(),
             element: element.to_string(),
-            added: index(facts.added_at),
+            added: index_at(facts.added_at),
             known: None,
-            last_present: read(facts.shown),
+            last_present: read_index(facts.last_present),
             last_absent: None,
-            fate: Fate::NeverRead,
+            fate: ElementOutcome::NeverRead,
             stale_for: None,
-            duplicated_in: read(facts.duplicated),
+            duplicated_in: read_index(facts.first_duplicate),
             recovered: false,
         };
-        if facts.early != NONE {
-            story.known = read(facts.early);
-            story.fate = Fate::Phantom;
-            return story;
+        if facts.first_phantom != NONE {
+            summary.known = read_index(facts.first_phantom);
+            summary.fate = ElementOutcome::Phantom;
+            return summary;
         }
-        let is_shown = facts.shown != NONE;
-        if !facts.may_be_there {
-            story.fate = if is_shown { Fate::FailedButVisible } else { Fate::Failed };
-            return story;
+        let was_read = facts.last_present != NONE;
+        if !facts.may_be_present {
+            summary.fate = if was_read { ElementOutcome::FailedButVisible } else { ElementOutcome::Failed };
+            return summary;
         }
-        story.recovered = !facts.acknowledged && is_shown;
-        if facts.known.completed_at == NONE {
-            return story;
+        summary.recovered = !facts.acknowledged && was_read;
+        if facts.known_by.completed_at == NONE {
+            return summary;
         }
-        story.known = index(facts.known.invoked_at);
+        summary.known = index_at(facts.known_by.invoked_at);
 
-        let absent = facts.last_absent(reads.len());
-        story.last_absent = absent.and_then(|rank| index(reads[rank].invoked_at));
-        let later = absent.map(|rank| reads[rank].invoked_at).filter(|at| *at > facts.known.completed_at);
-        if index(later.unwrap_or(NONE)).is_some_and(|read| self.settled_from.is_some_and(|from| read >= from)) {
-            story.fate = Fate::Lost;
-        } else if is_shown && absent.is_none_or(|rank| rank < facts.shown as usize) {
-            story.fate = Fate::Stable;
-            story.stale_for = later.map(|read| time(read).saturating_sub(time(facts.known.completed_at)));
-        } else if later.is_some() {
-            story.fate = Fate::Lost;
+        let last_absent_rank = facts.last_absent(reads.len());
+        summary.last_absent = last_absent_rank.and_then(|rank| index_at(reads[rank].invoked_at));
+        let missed_after_known = last_absent_rank
+            .map(|rank| reads[rank].invoked_at)
+            .filter(|position| *position > facts.known_by.completed_at);
+        if index_at(missed_after_known.unwrap_or(NONE))
+            .is_some_and(|read_index| self.settled_from.is_some_and(|start_index| read_index >= start_index))
+        {
+            summary.fate = ElementOutcome::Lost;
+        } else if was_read && last_absent_rank.is_none_or(|rank| rank < facts.last_present as usize) {
+            summary.fate = ElementOutcome::Stable;
+            summary.stale_for = missed_after_known
+                .map(|read_index| time_at(read_index).saturating_sub(time_at(facts.known_by.completed_at)));
+        } else if missed_after_known.is_some() {
+            summary.fate = ElementOutcome::Lost;
         }
-        story
+        summary
     }
 }
 
 /// The sets by their keys, with all that was added.
-fn added(events: &impl Events, spans: &[Span]) -> BTreeMap<Value, Elements> {
-    let (mut sets, mut place, mut places) = (BTreeMap::new(), Event::nothing(), Places::default());
+fn collect_adds(events: &impl Events, spans: &[Span]) -> BTreeMap<Value, SetState> {
+    let (mut sets, mut event_buffer, mut scratch) =
+        (BTreeMap::new(), Event::placeholder(), OperationScratch::default());
     for span in spans {
-        if *events.see(span.invoked_at as usize, &mut place).f == *"add" {
-            let add = span.see(events, &mut places);
-            let facts = elements(&mut sets, &add.invocation.key).facts(&add.invocation.value);
-            facts.add(*span, acknowledged(&add), failed(&add));
+        if *events.see(span.invoked_at as usize, &mut event_buffer).f == *"add" {
+            let add = span.operation(events, &mut scratch);
+            let facts = set_for_key(&mut sets, &add.invocation.key).stats_mut(&add.invocation.value);
+            facts.record_add(*span, is_acknowledged_add(&add), is_failed_add(&add));
         }
     }
     sets
 }
 
-fn elements<'s>(sets: &'s mut BTreeMap<Value, Elements>, key: &Value) -> &'s mut Elements {
+fn set_for_key<'s>(sets: &'s mut BTreeMap<Value, SetState>, key: &Value) -> &'s mut SetState {
     if !sets.contains_key(key) {
-        sets.insert(key.clone(), Elements::default());
+        sets.insert(key.clone(), SetState::default());
     }
     sets.get_mut(key).expect("just inserted")
 }
 
-fn acknowledged(add: &Operation<'_>) -> bool {
-    matches!(add.outcome(), Outcome::Ok(answer) if answer.as_refused().is_none())
+fn is_acknowledged_add(add: &Operation<'_>) -> bool {
+    matches!(add.outcome(), Outcome::Ok(response) if response.as_refused().is_none())
 }
 
-fn failed(add: &Operation<'_>) -> bool {
-    add.outcome() == Outcome::Fail || matches!(add.outcome(), Outcome::Ok(answer) if answer.as_refused().is_some())
+fn is_failed_add(add: &Operation<'_>) -> bool {
+    add.outcome() == Outcome::Fail || matches!(add.outcome(), Outcome::Ok(response) if response.as_refused().is_some())
 }
 
 impl Counts {
-    fn add(&mut self, element: &Element, facts: &Facts) {
+    fn add(&mut self, element: &Element, facts: &ElementStats) {
         if facts.added_at != NONE {
             self.attempted += 1;
-            match (facts.acknowledged, facts.may_be_there) {
+            match (facts.acknowledged, facts.may_be_present) {
                 (true, _) => self.acknowledged += 1,
                 (_, false) => self.failed += 1,
                 _ => self.indeterminate += 1,
             }
         }
         match element.fate {
-            Fate::Stable => self.stable += 1,
-            Fate::Lost => self.lost += 1,
-            Fate::NeverRead => self.never_read += 1,
-            Fate::Failed => {}
-            Fate::FailedButVisible => self.failed_but_visible += 1,
-            Fate::Phantom => self.phantom += 1,
+            ElementOutcome::Stable => self.stable += 1,
+            ElementOutcome::Lost => self.lost += 1,
+            ElementOutcome::NeverRead => self.never_read += 1,
+            ElementOutcome::Failed => {}
+            ElementOutcome::FailedButVisible => self.failed_but_visible += 1,
+            ElementOutcome::Phantom => self.phantom += 1,
         }
         self.stale += u64::from(element.stale_for.is_some());
         self.duplicated += u64::from(element.duplicated_in.is_some());
@@ -259,22 +267,22 @@ impl Counts {
 }
 
 impl Element {
-    fn finding(&self, name: &str, problem: SetProblem, read: u64, others: &[u64]) -> Finding {
-        let mut operations: Vec<u64> = others.iter().copied().chain([read]).collect();
+    fn build_finding(&self, name: &str, problem: SetProblem, read: u64, related_ops: &[u64]) -> Finding {
+        let mut operations: Vec<u64> = related_ops.iter().copied().chain([read]).collect();
         operations.sort_unstable();
         operations.dedup();
         let key = self.key.clone();
-        let of = |at: Option<u64>, what: &str| at.map(|at| format!("#{at} {what}"));
+        let describe = |index: Option<u64>, text: &str| index.map(|index| format!("#{index} {text}"));
         let is_acknowledged = self.known.is_some() && self.known == self.added;
         let steps = [
-            of(self.added.filter(|_| !is_acknowledged), "tried to add the element"),
-            of(
+            describe(self.added.filter(|_| !is_acknowledged), "tried to add the element"),
+            describe(
                 self.added.filter(|_| is_acknowledged),
                 "added the element and was acknowledged, so later reads must include it",
             ),
-            of(self.known.filter(|_| !is_acknowledged), "returned the element, so later reads must include it"),
-            of(self.last_present, "is the last read that includes the element"),
-            of(self.last_absent, "is a read that does not include the element"),
+            describe(self.known.filter(|_| !is_acknowledged), "returned the element, so later reads must include it"),
+            describe(self.last_present, "is the last read that includes the element"),
+            describe(self.last_absent, "is a read that does not include the element"),
         ];
         let evidence = Evidence {
             anomaly: name.to_owned(),
@@ -288,21 +296,29 @@ impl Element {
     }
 
     /// The contradictions in this element's story.
-    fn contradictions(&self, linearizable: bool) -> Vec<Finding> {
-        let missing = |name, reappears| {
+    fn violations(&self, linearizable: bool) -> Vec<Finding> {
+        let missing_finding = |name, reappears| {
             let (add, known) = (self.added?, self.known?);
-            Some(self.finding(name, SetProblem::Missing { add, known, reappears }, self.last_absent?, &[add, known]))
+            Some(self.build_finding(
+                name,
+                SetProblem::Missing { add, known, reappears },
+                self.last_absent?,
+                &[add, known],
+            ))
         };
-        let of_fate = match self.fate {
-            Fate::Lost => missing("lost", self.last_present > self.last_absent),
-            Fate::Stable if linearizable && self.stale_for.is_some() => missing("stale-read", true),
-            Fate::Phantom => self.known.map(|read| self.finding("phantom", SetProblem::Phantom, read, &[])),
-            Fate::FailedButVisible => (self.added.zip(self.last_present))
-                .map(|(add, read)| self.finding("failed-but-visible", SetProblem::Failed { add }, read, &[add])),
+        let outcome_finding = match self.fate {
+            ElementOutcome::Lost => missing_finding("lost", self.last_present > self.last_absent),
+            ElementOutcome::Stable if linearizable && self.stale_for.is_some() => missing_finding("stale-read", true),
+            ElementOutcome::Phantom => {
+                self.known.map(|read| self.build_finding("phantom", SetProblem::Phantom, read, &[]))
+            }
+            ElementOutcome::FailedButVisible => (self.added.zip(self.last_present))
+                .map(|(add, read)| self.build_finding("failed-but-visible", SetProblem::Failed { add }, read, &[add])),
             _ => None,
         };
-        let duplicated = self.duplicated_in.map(|read| self.finding("duplicated", SetProblem::Duplicated, read, &[]));
-        of_fate.into_iter().chain(duplicated).collect()
+        let duplicated =
+            self.duplicated_in.map(|read| self.build_finding("duplicated", SetProblem::Duplicated, read, &[]));
+        outcome_finding.into_iter().chain(duplicated).collect()
     }
 }
 
@@ -314,19 +330,19 @@ impl Report {
 
     fn verdict_with_findings(&self, checker: SetFull, findings: &mut Vec<Finding>) -> Verdict {
         let SetFull { linearizable, settled_from } = checker;
-        let mut reported: BTreeMap<String, usize> = BTreeMap::new();
-        let mut all = Vec::new();
-        for finding in self.elements.iter().flat_map(|element| element.contradictions(linearizable)) {
-            let so_far = reported.entry(finding.evidence().anomaly.clone()).or_default();
-            *so_far += 1;
-            if *so_far <= REPORTED {
+        let mut counts_by_anomaly: BTreeMap<String, usize> = BTreeMap::new();
+        let mut violations = Vec::new();
+        for finding in self.elements.iter().flat_map(|element| element.violations(linearizable)) {
+            let count = counts_by_anomaly.entry(finding.evidence().anomaly.clone()).or_default();
+            *count += 1;
+            if *count <= MAX_REPORTS_PER_ANOMALY {
                 let may_lag = !linearizable && finding.evidence().anomaly == "lost";
-                all.push(finding.stale_until(settled_from.filter(|_| may_lag)));
+                violations.push(finding.allow_stale_reads_until(settled_from.filter(|_| may_lag)));
             }
         }
-        let undecided = |why: &str| Verdict::Unknown(Cause::Undecided(why.to_owned()));
-        match (all.is_empty(), self.unreadable.first()) {
-            (false, _) => Verdict::Invalid(record(all, findings)),
+        let undecided = |reason: &str| Verdict::Unknown(Cause::Undecided(reason.to_owned()));
+        match (violations.is_empty(), self.unreadable.first()) {
+            (false, _) => Verdict::Invalid(record(violations, findings)),
             (_, Some(read)) => undecided(&format!("the result of read #{read} is not a list of elements")),
             _ if self.counts.stable == 0 => {
                 undecided("no element is stable: no added element was visible through the last read")
@@ -349,7 +365,7 @@ impl Checker for SetFull {
         self.report(history).map_or_else(Verdict::from, |report| report.verdict_with_findings(*self, findings))
     }
 
-    fn check_compact(&self, compact: &Compact) -> Verdict {
+    fn check_compact(&self, compact: &CompactHistory) -> Verdict {
         self.report_on(compact)
             .map_or_else(Verdict::from, |report| report.verdict_with_findings(*self, &mut Vec::new()))
     }

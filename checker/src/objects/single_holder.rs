@@ -21,15 +21,15 @@ pub struct SingleHolder {
 }
 
 /// The moments at which a process surely had the name, in the order of their beginnings.
-type Sights<'h> = BTreeMap<&'h Value, Vec<Operation<'h>>>;
+type Observations<'h> = BTreeMap<&'h Value, Vec<Operation<'h>>>;
 
 /// What was seen of each name. A refusal says who had it when somebody looked, which may be a while ago.
-fn sights<'h>(operations: &[Operation<'h>]) -> BTreeMap<&'h Value, Sights<'h>> {
-    let mut names: BTreeMap<&Value, Sights<'_>> = BTreeMap::new();
+fn collect_observations<'h>(operations: &[Operation<'h>]) -> BTreeMap<&'h Value, Observations<'h>> {
+    let mut names: BTreeMap<&Value, Observations<'_>> = BTreeMap::new();
     for operation in operations {
-        let Outcome::Ok(answer) = operation.outcome() else { continue };
-        if matches!(operation.f(), "claim" | "read") && !answer.is_nil() && answer.as_refused().is_none() {
-            names.entry(&operation.invocation.key).or_default().entry(answer).or_default().push(*operation);
+        let Outcome::Ok(response) = operation.outcome() else { continue };
+        if matches!(operation.f(), "claim" | "read") && !response.is_nil() && response.as_refused().is_none() {
+            names.entry(&operation.invocation.key).or_default().entry(response).or_default().push(*operation);
         }
     }
     names
@@ -38,61 +38,62 @@ fn sights<'h>(operations: &[Operation<'h>]) -> BTreeMap<&'h Value, Sights<'h>> {
 /// The time in which a holder surely had a name: all between its sight that ended first and the one that began last; if these
 /// overlap, it need not be seen at more than one moment, between them.
 #[derive(Clone, Copy)]
-struct Held<'a, 'h> {
+struct HoldInterval<'a, 'h> {
     holder: &'h Value,
     first: &'a Operation<'h>,
     last: &'a Operation<'h>,
 }
 
-impl<'a, 'h> Held<'a, 'h> {
-    fn by(holder: &'h Value, sights: &'a [Operation<'h>]) -> Option<Held<'a, 'h>> {
-        let first = sights.iter().min_by_key(|sight| sight.completed_at)?;
-        Some(Held { holder, first, last: sights.last()? })
+impl<'a, 'h> HoldInterval<'a, 'h> {
+    fn new(holder: &'h Value, observations: &'a [Operation<'h>]) -> Option<HoldInterval<'a, 'h>> {
+        let first = observations.iter().min_by_key(|observation| observation.completed_at)?;
+        Some(HoldInterval { holder, first, last: observations.last()? })
     }
 
     /// Whether it had the name before the other surely was through with it.
-    fn began_before(&self, other: &Held<'_, '_>) -> bool {
+    fn began_before(&self, other: &HoldInterval<'_, '_>) -> bool {
         self.first.completed_at < Some(other.last.invoked_at)
     }
 }
 
 /// Two that had a name at one time: each began before the other was through, so neither can have had it before the other
 /// (zones of a register whose values are written once, Gibbons & Korach 1997).
-fn rivals<'a, 'h>(sights: &'a Sights<'h>) -> Option<[Held<'a, 'h>; 2]> {
-    let mut all: Vec<Held<'_, '_>> = sights.iter().filter_map(|(holder, sights)| Held::by(holder, sights)).collect();
-    crate::sort::by_key(&mut all, |held| held.first.completed_at);
+fn find_overlapping_holders<'a, 'h>(observations: &'a Observations<'h>) -> Option<[HoldInterval<'a, 'h>; 2]> {
+    let mut intervals: Vec<HoldInterval<'_, '_>> =
+        observations.iter().filter_map(|(holder, observations)| HoldInterval::new(holder, observations)).collect();
+    crate::sort::by_key(&mut intervals, |interval| interval.first.completed_at);
     // of the holders up to each, the one that was seen last
-    let mut latest: Vec<Held<'_, '_>> = Vec::with_capacity(all.len());
-    for held in &all {
-        let is_later = |latest: &&Held<'_, '_>| latest.last.invoked_at >= held.last.invoked_at;
-        latest.push(*latest.last().filter(is_later).unwrap_or(held));
+    let mut latest: Vec<HoldInterval<'_, '_>> = Vec::with_capacity(intervals.len());
+    for interval in &intervals {
+        let is_later = |latest: &&HoldInterval<'_, '_>| latest.last.invoked_at >= interval.last.invoked_at;
+        latest.push(*latest.last().filter(is_later).unwrap_or(interval));
     }
-    all.iter().enumerate().find_map(|(at, held)| {
-        let before = all[..at].partition_point(|other| other.began_before(held));
-        let other = latest[..before].last()?;
-        held.began_before(other).then_some([*other, *held])
+    intervals.iter().enumerate().find_map(|(index, interval)| {
+        let earlier_count = intervals[..index].partition_point(|other| other.began_before(interval));
+        let other = latest[..earlier_count].last()?;
+        interval.began_before(other).then_some([*other, *interval])
     })
 }
 
-fn two_holders(name: &Value, [a, b]: [Held<'_, '_>; 2]) -> Finding {
-    let describe = |sight: &&Operation<'_>| {
-        let node = sight.invocation.node.as_deref().unwrap_or("a node");
-        let process = sight.completion.map_or(&Value::Nil, |event| &event.value);
-        format!("#{}: {} at {node} returned {process}", sight.index(), sight.f())
+fn two_holders_finding(name: &Value, [a, b]: [HoldInterval<'_, '_>; 2]) -> Finding {
+    let describe = |observation: &&Operation<'_>| {
+        let node = observation.invocation.node.as_deref().unwrap_or("a node");
+        let process = observation.completion.map_or(&Value::Nil, |event| &event.value);
+        format!("#{}: {} at {node} returned {process}", observation.index(), observation.f())
     };
-    let tenure = |held: Held<'_, '_>| Tenure {
-        process: held.holder.clone(),
-        first: held.first.index(),
-        last: held.last.index(),
+    let tenure = |interval: HoldInterval<'_, '_>| Tenure {
+        process: interval.holder.clone(),
+        first: interval.first.index(),
+        last: interval.last.index(),
     };
-    let mut shown = vec![a.first, a.last, b.first, b.last];
-    crate::sort::by_key(&mut shown, |sight| sight.index());
-    shown.dedup_by_key(|sight| sight.index());
+    let mut observations = vec![a.first, a.last, b.first, b.last];
+    crate::sort::by_key(&mut observations, |observation| observation.index());
+    observations.dedup_by_key(|observation| observation.index());
     let evidence = Evidence {
         anomaly: "two-holders".to_owned(),
-        operations: shown.iter().map(|sight| sight.index()).collect(),
-        steps: shown.iter().map(describe).collect(),
-        culprit: shown.last().map(|sight| sight.index()),
+        operations: observations.iter().map(|observation| observation.index()).collect(),
+        steps: observations.iter().map(describe).collect(),
+        culprit: observations.last().map(|observation| observation.index()),
         key: name.as_key(),
         ..Evidence::default()
     };
@@ -100,31 +101,35 @@ fn two_holders(name: &Value, [a, b]: [Held<'_, '_>; 2]) -> Finding {
 }
 
 /// A read that shows a process whose node was stopped after it had the name, and before the read began.
-fn dead_holder(
-    homes: &BTreeMap<(&Value, &Value), &str>,
+fn find_dead_holder(
+    home_nodes: &BTreeMap<(&Value, &Value), &str>,
     stops: &BTreeMap<&str, Vec<usize>>,
-    (name, sights): (&Value, &Sights<'_>),
+    (name, observations): (&Value, &Observations<'_>),
 ) -> Option<Finding> {
-    sights.iter().find_map(|(process, sights)| {
-        let node = *homes.get(&(name, *process))?;
-        let alive = sights.iter().min_by_key(|sight| sight.completed_at)?;
-        let stop = *stops.get(node)?.iter().find(|stop| Some(**stop) > alive.completed_at)?;
-        let read = sights.iter().find(|sight| sight.invoked_at > stop)?;
-        let (before, after) = (alive.index(), read.index());
+    observations.iter().find_map(|(process, observations)| {
+        let node = *home_nodes.get(&(name, *process))?;
+        let first_observation = observations.iter().min_by_key(|observation| observation.completed_at)?;
+        let stop = *stops.get(node)?.iter().find(|stop| Some(**stop) > first_observation.completed_at)?;
+        let read = observations.iter().find(|observation| observation.invoked_at > stop)?;
+        let (observed_index, read_index) = (first_observation.index(), read.index());
         let evidence = Evidence {
             anomaly: "dead-holder".to_owned(),
-            operations: vec![before, after],
+            operations: vec![observed_index, read_index],
             steps: vec![
-                format!("#{before}: {process} on {node} holds {name}"),
+                format!("#{observed_index}: {process} on {node} holds {name}"),
                 format!("{node} was then stopped, which killed {process}"),
-                format!("#{after}, which started later, got a response from {process}"),
+                format!("#{read_index}, which started later, got a response from {process}"),
             ],
-            culprit: Some(after),
+            culprit: Some(read_index),
             key: name.as_key(),
             ..Evidence::default()
         };
-        let anomaly =
-            NameAnomaly::DeadHolder { process: (*process).clone(), node: node.to_owned(), seen: before, read: after };
+        let anomaly = NameAnomaly::DeadHolder {
+            process: (*process).clone(),
+            node: node.to_owned(),
+            seen: observed_index,
+            read: read_index,
+        };
         Some(Finding::new(Box::new(anomaly), evidence))
     })
 }
@@ -143,18 +148,19 @@ impl Checker for SingleHolder {
             Ok(operations) => operations,
             Err(unpaired) => return unpaired.into(),
         };
-        let names = sights(&operations);
-        let mut all = Vec::new();
-        let stops = Monotonic { forgetful: self.deadly }.all_stops(history, &operations);
+        let names = collect_observations(&operations);
+        let mut violations = Vec::new();
+        let stops = Monotonic { forgetful: self.deadly }.stop_positions_by_node(history, &operations);
         let claims = operations.iter().filter(|operation| operation.f() == "claim").map(|claim| claim.invocation);
-        let homes = claims.filter_map(|claim| Some(((&claim.key, &claim.value), claim.node.as_deref()?))).collect();
-        for (name, sights) in &names {
-            all.extend(rivals(sights).map(|rivals| two_holders(name, rivals)));
-            all.extend(dead_holder(&homes, &stops, (name, sights)));
+        let home_nodes =
+            claims.filter_map(|claim| Some(((&claim.key, &claim.value), claim.node.as_deref()?))).collect();
+        for (name, observations) in &names {
+            violations.extend(find_overlapping_holders(observations).map(|holders| two_holders_finding(name, holders)));
+            violations.extend(find_dead_holder(&home_nodes, &stops, (name, observations)));
         }
-        let tested = names.values().any(|sights| sights.values().map(Vec::len).sum::<usize>() > 2);
-        match (all.is_empty(), tested) {
-            (false, _) => Verdict::Invalid(record(all, findings)),
+        let tested = names.values().any(|observations| observations.values().map(Vec::len).sum::<usize>() > 2);
+        match (violations.is_empty(), tested) {
+            (false, _) => Verdict::Invalid(record(violations, findings)),
             (true, false) => Verdict::vacuous("no name was observed three times"),
             (true, true) => Verdict::VALID,
         }
@@ -166,16 +172,16 @@ mod tests {
     use std::fmt::Write;
 
     use super::*;
-    use crate::history::drawing::{anomalies, draw};
+    use crate::history::notation::{anomalies, parse_history};
     use crate::history::random::{self, SplitMix};
 
-    fn check(sights: &[(&str, &str)]) -> String {
+    fn check(observations: &[(&str, &str)]) -> String {
         let line = |(f, process): &(&str, &str)| format!("0 invoke {f} x={process}\n0 ok {f} x={process}\n");
-        anomalies(&SingleHolder::default(), &sights.iter().map(line).collect::<String>())
+        anomalies(&SingleHolder::default(), &observations.iter().map(line).collect::<String>())
     }
 
     #[test]
-    fn nobody_has_the_name_between_two_sights_of_another() {
+    fn rejects_another_holder_between_two_observations() {
         assert_eq!(check(&[("claim", "a"), ("read", "a"), ("claim", "b"), ("read", "b")]), "valid");
         assert_eq!(check(&[("claim", "a"), ("claim", "b"), ("read", "a")]), "two-holders");
         assert_eq!(check(&[("read", "a"), ("read", "b"), ("read", "a")]), "two-holders");
@@ -183,18 +189,18 @@ mod tests {
     }
 
     #[test]
-    fn sights_at_the_same_time_can_be_ordered() {
+    fn concurrent_observations_may_be_in_either_order() {
         let overlapping = "0 invoke read x=nil\n1 invoke read x=nil\n0 ok read x=a\n1 ok read x=b\n";
-        let again = "0 invoke read x=nil\n0 ok read x=";
-        assert_eq!(anomalies(&SingleHolder::default(), &format!("{overlapping}{again}a")), "valid");
+        let later_read = "0 invoke read x=nil\n0 ok read x=";
+        assert_eq!(anomalies(&SingleHolder::default(), &format!("{overlapping}{later_read}a")), "valid");
         assert_eq!(
-            anomalies(&SingleHolder::default(), &format!("{overlapping}{again}a\n{again}b\n{again}a")),
+            anomalies(&SingleHolder::default(), &format!("{overlapping}{later_read}a\n{later_read}b\n{later_read}a")),
             "two-holders"
         );
     }
 
     #[test]
-    fn whoever_died_with_its_node_answers_no_later_call() {
+    fn rejects_a_read_of_a_holder_whose_node_crashed() {
         let claim = "0@n1 invoke claim x=a\n0@n1 ok claim x=a\n";
         let (begin, end) = ("1@n2 invoke read x=nil\n", "1@n2 ok read x=a\n");
         let crash = "~@n1 info crash n1\n";
@@ -205,43 +211,58 @@ mod tests {
     }
 
     #[test]
-    fn two_times_that_overlap_are_one_too_many() {
+    fn rejects_overlapping_hold_intervals() {
         let begin = "0 invoke read x=nil\n1 invoke read x=nil\n";
-        let seen = "0 ok read x=a\n1 ok read x=b\n";
-        let again = "1 ok read x=b\n0 ok read x=a\n";
-        assert_eq!(anomalies(&SingleHolder::default(), &[begin, seen, begin, again].concat()), "two-holders");
+        let first_responses = "0 ok read x=a\n1 ok read x=b\n";
+        let second_responses = "1 ok read x=b\n0 ok read x=a\n";
+        assert_eq!(
+            anomalies(&SingleHolder::default(), &[begin, first_responses, begin, second_responses].concat()),
+            "two-holders"
+        );
     }
 
     #[test]
-    fn agrees_with_every_pair_compared_on_random_histories() {
+    fn agrees_with_pairwise_comparison_on_random_histories() {
         let mut counts = [0_u64; 2];
-        for seed in 0..random::histories() {
-            let mut random = SplitMix(seed);
-            let (mut lines, mut open) = (String::new(), [false; 3]);
+        for seed in 0..random::history_count() {
+            let mut rng = SplitMix(seed);
+            let (mut lines, mut in_flight) = (String::new(), [false; 3]);
             for _ in 0..14 {
-                let process = usize::try_from(random.below(3)).unwrap();
-                let line =
-                    if open[process] { format!("ok read x=p{}", random.below(4)) } else { "invoke read x=nil".into() };
-                open[process] = !open[process];
+                let process = usize::try_from(rng.below(3)).unwrap();
+                let line = if in_flight[process] {
+                    format!("ok read x=p{}", rng.below(4))
+                } else {
+                    "invoke read x=nil".into()
+                };
+                in_flight[process] = !in_flight[process];
                 writeln!(lines, "{process} {line}").unwrap();
             }
-            let history = draw(&lines);
+            let history = parse_history(&lines);
             let operations = history.operations().unwrap();
-            let names = sights(&operations);
-            let held: Vec<Held<'_, '_>> =
-                names.values().flatten().filter_map(|(holder, sights)| Held::by(holder, sights)).collect();
-            let is_rival = |a: &Held<'_, '_>, b: &Held<'_, '_>| a.began_before(b) && b.began_before(a);
-            let truth = held.iter().enumerate().any(|(at, one)| held[..at].iter().any(|other| is_rival(one, other)));
-            assert_eq!(SingleHolder::default().check(&history).is_invalid(), truth, "seed {seed}:\n{lines}");
-            counts[usize::from(truth)] += 1;
+            let names = collect_observations(&operations);
+            let intervals: Vec<HoldInterval<'_, '_>> = names
+                .values()
+                .flatten()
+                .filter_map(|(holder, observations)| HoldInterval::new(holder, observations))
+                .collect();
+            let overlaps = |a: &HoldInterval<'_, '_>, b: &HoldInterval<'_, '_>| a.began_before(b) && b.began_before(a);
+            let has_overlap = intervals
+                .iter()
+                .enumerate()
+                .any(|(index, interval)| intervals[..index].iter().any(|other| overlaps(interval, other)));
+            assert_eq!(SingleHolder::default().check(&history).is_invalid(), has_overlap, "seed {seed}:\n{lines}");
+            counts[usize::from(has_overlap)] += 1;
         }
-        assert!(random::histories() < 20_000 || counts.iter().all(|count| *count > 100), "{counts:?}");
+        assert!(random::history_count() < 20_000 || counts.iter().all(|count| *count > 100), "{counts:?}");
     }
 
     #[test]
-    fn a_refusal_is_no_sight() {
+    fn a_refusal_is_not_an_observation() {
         let refused = "0 invoke claim x=c\n0 ok claim x={refused b}\n";
-        let sight = "0 invoke read x=nil\n0 ok read x=a\n";
-        assert_eq!(anomalies(&SingleHolder::default(), &[sight, refused, sight, sight].concat()), "valid");
+        let observation = "0 invoke read x=nil\n0 ok read x=a\n";
+        assert_eq!(
+            anomalies(&SingleHolder::default(), &[observation, refused, observation, observation].concat()),
+            "valid"
+        );
     }
 }

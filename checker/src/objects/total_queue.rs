@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::finding::data::QueueAnomaly;
 use crate::finding::{Finding, record};
-use crate::history::{Operation, Unpaired};
+use crate::history::{Operation, PairingError};
 use crate::{Cause, Checker, Evidence, History, Outcome, Value, Verdict};
 
 /// The checker: `enqueue` takes a value, `dequeue` answers one, `drain` answers the list of all that was left.
@@ -40,15 +40,15 @@ pub struct Counts {
 }
 
 #[derive(Default)]
-struct Story<'h> {
+struct ValueHistory<'h> {
     acknowledged: Vec<u64>,
     pending: Vec<u64>,
     failed: Vec<u64>,
     dequeued: Vec<Operation<'h>>,
 }
 
-impl Story<'_> {
-    fn outs(&self) -> Vec<u64> {
+impl ValueHistory<'_> {
+    fn dequeue_indices(&self) -> Vec<u64> {
         self.dequeued.iter().map(Operation::index).collect()
     }
 
@@ -61,11 +61,11 @@ impl Story<'_> {
     }
 }
 
-type Stories<'h> = BTreeMap<(&'h Value, &'h Value), Story<'h>>;
+type ValueHistories<'h> = BTreeMap<(&'h Value, &'h Value), ValueHistory<'h>>;
 
 /// Takings of one queue of which nobody knows what they took.
 #[derive(Clone, Copy, Default)]
-struct Unanswered {
+struct PendingRemovals {
     dequeues: usize,
     drains: usize,
     /// The last drain that did get a response.
@@ -73,85 +73,92 @@ struct Unanswered {
 }
 
 /// The stories of all values, and the unanswered takings of each queue.
-fn stories(history: &History) -> Result<(Stories<'_>, BTreeMap<&Value, Unanswered>), Unpaired> {
-    let (mut all, mut unanswered) = (Stories::new(), BTreeMap::<_, Unanswered>::new());
+fn collect_value_histories(
+    history: &History,
+) -> Result<(ValueHistories<'_>, BTreeMap<&Value, PendingRemovals>), PairingError> {
+    let (mut histories, mut pending_removals) = (ValueHistories::new(), BTreeMap::<_, PendingRemovals>::new());
     for operation in history.operations()? {
-        let (key, at) = (&operation.invocation.key, operation.index());
+        let (key, index) = (&operation.invocation.key, operation.index());
         match (operation.f(), operation.outcome()) {
             ("enqueue", outcome) => {
-                let story = all.entry((key, &operation.invocation.value)).or_default();
+                let value_history = histories.entry((key, &operation.invocation.value)).or_default();
                 match outcome {
-                    Outcome::Ok(answer) if answer.as_refused().is_some() => story.failed.push(at),
-                    Outcome::Ok(_) => story.acknowledged.push(at),
-                    Outcome::Fail => story.failed.push(at),
-                    Outcome::Info => story.pending.push(at),
+                    Outcome::Ok(response) if response.as_refused().is_some() => value_history.failed.push(index),
+                    Outcome::Ok(_) => value_history.acknowledged.push(index),
+                    Outcome::Fail => value_history.failed.push(index),
+                    Outcome::Info => value_history.pending.push(index),
                 }
             }
             ("dequeue", Outcome::Ok(value)) if !value.is_nil() => {
-                all.entry((key, value)).or_default().dequeued.push(operation);
+                histories.entry((key, value)).or_default().dequeued.push(operation);
             }
             ("drain", Outcome::Ok(Value::List(values))) => {
-                unanswered.entry(key).or_default().last_drain = Some(at);
+                pending_removals.entry(key).or_default().last_drain = Some(index);
                 for value in values.iter() {
-                    all.entry((key, value)).or_default().dequeued.push(operation);
+                    histories.entry((key, value)).or_default().dequeued.push(operation);
                 }
             }
-            ("dequeue", Outcome::Info) => unanswered.entry(key).or_default().dequeues += 1,
-            ("drain", Outcome::Info) => unanswered.entry(key).or_default().drains += 1,
+            ("dequeue", Outcome::Info) => pending_removals.entry(key).or_default().dequeues += 1,
+            ("drain", Outcome::Info) => pending_removals.entry(key).or_default().drains += 1,
             _ => {}
         }
     }
-    Ok((all, unanswered))
+    Ok((histories, pending_removals))
 }
 
 impl TotalQueue {
     /// How many values met which fate; an `Err` if the history can't be paired.
-    pub fn counts(&self, history: &History) -> Result<Counts, Unpaired> {
+    pub fn counts(&self, history: &History) -> Result<Counts, PairingError> {
         let mut counts = Counts::default();
-        for story in stories(history)?.0.values() {
-            let tried = story.acknowledged.len() + story.pending.len();
-            counts.attempted += (tried + story.failed.len()) as u64;
-            counts.acknowledged += story.acknowledged.len() as u64;
-            counts.dequeued += story.dequeued.len() as u64;
-            counts.lost += story.lost() as u64;
-            let surplus = story.surplus() as u64;
-            *(if tried == 0 { &mut counts.unexpected } else { &mut counts.duplicated }) += surplus;
-            counts.recovered += story.dequeued.len().min(tried).saturating_sub(story.acknowledged.len()) as u64;
+        for value_history in collect_value_histories(history)?.0.values() {
+            let possible_enqueues = value_history.acknowledged.len() + value_history.pending.len();
+            counts.attempted += (possible_enqueues + value_history.failed.len()) as u64;
+            counts.acknowledged += value_history.acknowledged.len() as u64;
+            counts.dequeued += value_history.dequeued.len() as u64;
+            counts.lost += value_history.lost() as u64;
+            let surplus = value_history.surplus() as u64;
+            *(if possible_enqueues == 0 { &mut counts.unexpected } else { &mut counts.duplicated }) += surplus;
+            counts.recovered +=
+                value_history.dequeued.len().min(possible_enqueues).saturating_sub(value_history.acknowledged.len())
+                    as u64;
         }
         Ok(counts)
     }
 }
 
-fn contradiction(key: &Value, value: &Value, story: &Story<'_>, drain: Option<u64>) -> Option<Finding> {
-    let outs = story.outs();
-    let (name, mut operations) = if story.lost() > 0 {
-        ("lost", story.acknowledged.clone())
-    } else if story.surplus() == 0 {
+fn check_value(key: &Value, value: &Value, value_history: &ValueHistory<'_>, drain: Option<u64>) -> Option<Finding> {
+    let dequeues = value_history.dequeue_indices();
+    let (name, mut operations) = if value_history.lost() > 0 {
+        ("lost", value_history.acknowledged.clone())
+    } else if value_history.surplus() == 0 {
         return None;
-    } else if story.acknowledged.is_empty() && story.pending.is_empty() {
-        ("unexpected", [&story.failed[..], &outs].concat())
+    } else if value_history.acknowledged.is_empty() && value_history.pending.is_empty() {
+        ("unexpected", [&value_history.failed[..], &dequeues].concat())
     } else {
-        ("duplicated", [&story.acknowledged[..], &story.pending, &outs].concat())
+        ("duplicated", [&value_history.acknowledged[..], &value_history.pending, &dequeues].concat())
     };
     operations.sort_unstable();
     operations.dedup();
-    let ins = story.acknowledged.iter().map(|at| format!("#{at} enqueued {value}"));
-    let maybe = story.pending.iter().map(|at| format!("#{at} may have enqueued {value}"));
+    let enqueue_steps = value_history.acknowledged.iter().map(|index| format!("#{index} enqueued {value}"));
+    let pending_steps = value_history.pending.iter().map(|index| format!("#{index} may have enqueued {value}"));
     let evidence = Evidence {
         anomaly: name.to_owned(),
-        steps: ins.chain(maybe).chain(outs.iter().map(|at| format!("#{at} dequeued {value}"))).collect(),
-        culprit: if name == "lost" { operations.first() } else { outs.last() }.copied(),
+        steps: enqueue_steps
+            .chain(pending_steps)
+            .chain(dequeues.iter().map(|index| format!("#{index} dequeued {value}")))
+            .collect(),
+        culprit: if name == "lost" { operations.first() } else { dequeues.last() }.copied(),
         operations,
         key: key.as_key(),
         ..Evidence::default()
     };
     let anomaly = QueueAnomaly {
         message: value.clone(),
-        acknowledged: story.acknowledged.clone(),
-        unknown: story.pending.clone(),
-        failed: story.failed.clone(),
-        dequeues: outs,
-        drain: drain.filter(|drain| story.acknowledged.iter().all(|enqueue| enqueue < drain)),
+        acknowledged: value_history.acknowledged.clone(),
+        unknown: value_history.pending.clone(),
+        failed: value_history.failed.clone(),
+        dequeues,
+        drain: drain.filter(|drain| value_history.acknowledged.iter().all(|enqueue| enqueue < drain)),
     };
     Some(Finding::new(Box::new(anomaly), evidence))
 }
@@ -166,34 +173,39 @@ impl Checker for TotalQueue {
     }
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
-        let (stories, unanswered) = match stories(history) {
-            Ok(found) => found,
+        let (histories, pending_removals) = match collect_value_histories(history) {
+            Ok(collected) => collected,
             Err(unpaired) => return unpaired.into(),
         };
-        if stories.values().all(|story| story.dequeued.is_empty() && story.acknowledged.is_empty()) {
+        if histories
+            .values()
+            .all(|value_history| value_history.dequeued.is_empty() && value_history.acknowledged.is_empty())
+        {
             return Verdict::vacuous("nothing was enqueued or dequeued");
         }
         // what an unanswered dequeue took is gone: each excuses one missing value, an unanswered drain all of them
         let mut missing: BTreeMap<&Value, usize> = BTreeMap::new();
-        for ((key, _), story) in &stories {
-            *missing.entry(key).or_default() += story.lost();
+        for ((key, _), value_history) in &histories {
+            *missing.entry(key).or_default() += value_history.lost();
         }
         missing.retain(|key, missing| {
-            let unknown = unanswered.get(key).copied().unwrap_or_default();
-            *missing > 0 && (*missing <= unknown.dequeues || unknown.drains > 0)
+            let pending = pending_removals.get(key).copied().unwrap_or_default();
+            *missing > 0 && (*missing <= pending.dequeues || pending.drains > 0)
         });
-        let judged = stories.iter().filter(|((key, _), story)| story.lost() == 0 || !missing.contains_key(key));
-        let all: Vec<Finding> = judged
-            .filter_map(|((key, value), story)| {
-                contradiction(key, value, story, unanswered.get(key).and_then(|queue| queue.last_drain))
+        let checked_values = histories
+            .iter()
+            .filter(|((key, _), value_history)| value_history.lost() == 0 || !missing.contains_key(key));
+        let violations: Vec<Finding> = checked_values
+            .filter_map(|((key, value), value_history)| {
+                check_value(key, value, value_history, pending_removals.get(key).and_then(|queue| queue.last_drain))
             })
             .collect();
-        let excused: usize = missing.values().sum();
-        match (all.is_empty(), excused) {
-            (false, _) => Verdict::Invalid(record(all, findings)),
+        let excused_count: usize = missing.values().sum();
+        match (violations.is_empty(), excused_count) {
+            (false, _) => Verdict::Invalid(record(violations, findings)),
             (true, 0) => Verdict::VALID,
             (true, _) => Verdict::Unknown(Cause::Undecided(format!(
-                "{excused} values were never dequeued, but dequeues with unknown outcomes may have removed them"
+                "{excused_count} values were never dequeued, but dequeues with unknown outcomes may have removed them"
             ))),
         }
     }
@@ -202,57 +214,57 @@ impl Checker for TotalQueue {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::drawing::{anomalies, draw};
+    use crate::history::notation::{anomalies, parse_history};
 
     fn check(lines: &str) -> String {
         anomalies(&TotalQueue, lines)
     }
 
-    const IN: &str = "0 invoke enqueue a\n0 ok enqueue a\n";
-    const OUT: &str = "1 invoke dequeue\n1 ok dequeue a\n";
+    const ENQUEUE_A: &str = "0 invoke enqueue a\n0 ok enqueue a\n";
+    const DEQUEUE_A: &str = "1 invoke dequeue\n1 ok dequeue a\n";
 
     #[test]
-    fn what_went_in_comes_out_once() {
-        assert_eq!(check(&format!("{IN}{OUT}")), "valid");
-        assert_eq!(check(IN), "lost");
-        assert_eq!(check(OUT), "unexpected");
-        assert_eq!(check(&format!("{IN}{OUT}{OUT}")), "duplicated");
-        assert_eq!(check(&format!("{IN}{IN}{OUT}{OUT}")), "valid");
+    fn each_enqueued_value_is_dequeued_once() {
+        assert_eq!(check(&format!("{ENQUEUE_A}{DEQUEUE_A}")), "valid");
+        assert_eq!(check(ENQUEUE_A), "lost");
+        assert_eq!(check(DEQUEUE_A), "unexpected");
+        assert_eq!(check(&format!("{ENQUEUE_A}{DEQUEUE_A}{DEQUEUE_A}")), "duplicated");
+        assert_eq!(check(&format!("{ENQUEUE_A}{ENQUEUE_A}{DEQUEUE_A}{DEQUEUE_A}")), "valid");
         assert_eq!(check("0 invoke dequeue\n0 fail dequeue"), "vacuous");
     }
 
     #[test]
-    fn a_drain_takes_all_that_is_left() {
-        assert_eq!(check(&format!("{IN}{IN}1 invoke drain\n1 ok drain [a a]")), "valid");
-        assert_eq!(check(&format!("{IN}1 invoke drain\n1 ok drain [a a]")), "duplicated");
+    fn a_drain_dequeues_all_remaining_values() {
+        assert_eq!(check(&format!("{ENQUEUE_A}{ENQUEUE_A}1 invoke drain\n1 ok drain [a a]")), "valid");
+        assert_eq!(check(&format!("{ENQUEUE_A}1 invoke drain\n1 ok drain [a a]")), "duplicated");
     }
 
     #[test]
     fn a_pending_enqueue_that_comes_out_is_recovered_and_a_failed_one_is_unexpected() {
-        let recovered = format!("0 invoke enqueue a\n0 info enqueue a\n{OUT}");
+        let recovered = format!("0 invoke enqueue a\n0 info enqueue a\n{DEQUEUE_A}");
         assert_eq!(check(&recovered), "valid");
-        assert_eq!(TotalQueue.counts(&draw(&recovered)).unwrap().recovered, 1);
-        assert_eq!(check(&format!("0 invoke enqueue a\n0 fail enqueue a\n{OUT}")), "unexpected");
+        assert_eq!(TotalQueue.counts(&parse_history(&recovered)).unwrap().recovered, 1);
+        assert_eq!(check(&format!("0 invoke enqueue a\n0 fail enqueue a\n{DEQUEUE_A}")), "unexpected");
     }
 
     #[test]
-    fn an_unanswered_dequeue_excuses_one_missing_value() {
-        assert_eq!(check(&format!("{IN}1 invoke dequeue\n1 info dequeue")), "unknown");
-        assert_eq!(check(&format!("{IN}{IN}1 invoke dequeue\n1 info dequeue")), "lost");
-        assert_eq!(check(&format!("{IN}1 invoke drain\n1 info drain")), "unknown");
+    fn a_pending_dequeue_explains_one_missing_value() {
+        assert_eq!(check(&format!("{ENQUEUE_A}1 invoke dequeue\n1 info dequeue")), "unknown");
+        assert_eq!(check(&format!("{ENQUEUE_A}{ENQUEUE_A}1 invoke dequeue\n1 info dequeue")), "lost");
+        assert_eq!(check(&format!("{ENQUEUE_A}1 invoke drain\n1 info drain")), "unknown");
     }
 
     #[test]
-    fn an_unanswered_dequeue_of_one_queue_excuses_nothing_of_another() {
+    fn a_pending_dequeue_does_not_explain_losses_in_another_queue() {
         let lost = "0 invoke enqueue x=a\n0 ok enqueue x=a\n1 invoke dequeue y=nil\n1 info dequeue y=nil";
         assert_eq!(check(lost), "lost");
         assert_eq!(check(&lost.replace("y=", "x=")), "unknown");
     }
 
     #[test]
-    fn what_was_refused_did_not_go_in() {
+    fn a_refused_enqueue_has_no_effect() {
         let refused = "0 invoke enqueue a\n0 ok enqueue {refused nil}\n";
         assert_eq!(check(refused), "vacuous");
-        assert_eq!(check(&format!("{refused}{OUT}")), "unexpected");
+        assert_eq!(check(&format!("{refused}{DEQUEUE_A}")), "unexpected");
     }
 }

@@ -18,30 +18,35 @@ impl Checker for Unique {
             Ok(operations) => operations,
             Err(unpaired) => return unpaired.into(),
         };
-        let mut handed_out: BTreeMap<(&Value, &Value), Vec<u64>> = BTreeMap::new();
+        let mut requests_by_id: BTreeMap<(&Value, &Value), Vec<u64>> = BTreeMap::new();
         for operation in operations.iter().filter(|operation| operation.f() == "generate") {
             let Some(completion) = operation.completion.filter(|event| event.kind == Kind::Ok) else { continue };
-            handed_out.entry((&completion.key, &completion.value)).or_default().push(operation.index());
+            requests_by_id.entry((&completion.key, &completion.value)).or_default().push(operation.index());
         }
-        if handed_out.is_empty() {
+        if requests_by_id.is_empty() {
             return Verdict::vacuous("no ID was generated");
         }
-        let twice: Vec<Evidence> = handed_out
+        let duplicates: Vec<Evidence> = requests_by_id
             .iter()
-            .filter(|(_, to)| to.len() > 1)
-            .map(|((key, value), to)| evidence(key, value, to))
+            .filter(|(_, requests)| requests.len() > 1)
+            .map(|((key, value), requests)| build_evidence(key, value, requests))
             .collect();
-        if twice.is_empty() { Verdict::VALID } else { Verdict::Invalid(twice) }
+        if duplicates.is_empty() { Verdict::VALID } else { Verdict::Invalid(duplicates) }
     }
 }
 
-fn evidence(key: &Value, value: &Value, to: &[u64]) -> Evidence {
+fn build_evidence(key: &Value, value: &Value, requests: &[u64]) -> Evidence {
     Evidence {
         anomaly: "duplicated".to_owned(),
-        summary: format!("#{} and #{} both received {value} ({} times in total)", to[0], to[1], to.len()),
-        operations: to[..2].to_vec(),
-        steps: to.iter().map(|at| format!("#{at} received {value}")).collect(),
-        culprit: Some(to[1]),
+        summary: format!(
+            "#{} and #{} both received {value} ({} times in total)",
+            requests[0],
+            requests[1],
+            requests.len()
+        ),
+        operations: requests[..2].to_vec(),
+        steps: requests.iter().map(|index| format!("#{index} received {value}")).collect(),
+        culprit: Some(requests[1]),
         legal: Vec::new(),
         key: key.as_key(),
     }
@@ -50,10 +55,10 @@ fn evidence(key: &Value, value: &Value, to: &[u64]) -> Evidence {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::drawing::anomalies;
+    use crate::history::notation::anomalies;
 
     #[test]
-    fn a_value_is_handed_out_once() {
+    fn rejects_a_duplicate_id() {
         let first = "0 invoke generate\n0 ok generate 1\n1 invoke generate\n1 ok generate ";
         assert_eq!(anomalies(&Unique, &format!("{first}2")), "valid");
         assert_eq!(anomalies(&Unique, &format!("{first}1")), "duplicated");

@@ -19,45 +19,48 @@ impl Checker for UnorderedQueue {
     fn check(&self, history: &History) -> Verdict {
         let mut queued: BTreeMap<(&Value, &Value), i64> = BTreeMap::new();
         // the value and index of each process's open invocation
-        let mut open: BTreeMap<&Actor, (&Value, u64)> = BTreeMap::new();
-        let mut dequeued = false;
+        let mut in_flight: BTreeMap<&Actor, (&Value, u64)> = BTreeMap::new();
+        let mut any_dequeued = false;
         for event in history.events.iter().filter(|event| matches!(event.process, Actor::Process(_))) {
-            let invoked = if event.kind == Kind::Invoke {
-                open.insert(&event.process, (&event.value, event.index));
+            let invocation = if event.kind == Kind::Invoke {
+                in_flight.insert(&event.process, (&event.value, event.index));
                 None
             } else {
-                open.remove(&event.process)
+                in_flight.remove(&event.process)
             };
-            match (&*event.f, event.kind, invoked) {
+            match (&*event.f, event.kind, invocation) {
                 // an acknowledgement without its invocation is as good as both
                 ("enqueue", Kind::Invoke, _) | ("enqueue", Kind::Ok, None) => {
                     *queued.entry((&event.key, &event.value)).or_default() += 1;
                 }
                 ("enqueue", Kind::Fail, Some((value, _))) => *queued.entry((&event.key, value)).or_default() -= 1,
                 ("dequeue", Kind::Ok, _) => {
-                    dequeued = true;
-                    let left = queued.entry((&event.key, &event.value)).or_default();
-                    *left -= 1;
-                    if *left < 0 {
-                        return Verdict::Invalid(vec![evidence(event, invoked.map_or(event.index, |(_, at)| at))]);
+                    any_dequeued = true;
+                    let remaining = queued.entry((&event.key, &event.value)).or_default();
+                    *remaining -= 1;
+                    if *remaining < 0 {
+                        return Verdict::Invalid(vec![build_evidence(
+                            event,
+                            invocation.map_or(event.index, |(_, index)| index),
+                        )]);
                     }
                 }
                 _ => {}
             }
         }
-        if dequeued { Verdict::VALID } else { Verdict::vacuous("nothing was dequeued") }
+        if any_dequeued { Verdict::VALID } else { Verdict::vacuous("nothing was dequeued") }
     }
 }
 
-fn evidence(event: &crate::Event, at: u64) -> Evidence {
+fn build_evidence(event: &crate::Event, index: u64) -> Evidence {
     Evidence {
         anomaly: "unexpected".to_owned(),
         summary: format!(
-            "#{at} dequeued {}, but there is no matching enqueue that started before the dequeue completed",
+            "#{index} dequeued {}, but there is no matching enqueue that started before the dequeue completed",
             event.value
         ),
-        operations: vec![at],
-        culprit: Some(at),
+        operations: vec![index],
+        culprit: Some(index),
         ..Evidence::default()
     }
 }
@@ -65,14 +68,14 @@ fn evidence(event: &crate::Event, at: u64) -> Evidence {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::drawing::anomalies;
+    use crate::history::notation::anomalies;
 
     fn check(lines: &str) -> String {
         anomalies(&UnorderedQueue, lines)
     }
 
     #[test]
-    fn a_dequeue_needs_an_enqueue_that_began_before_its_answer() {
+    fn a_dequeue_needs_an_enqueue_invoked_before_it_completed() {
         assert_eq!(check("2 invoke dequeue\n1 invoke enqueue 1\n2 ok dequeue 1"), "valid");
         assert_eq!(check("2 invoke dequeue\n2 ok dequeue 1\n1 invoke enqueue 1\n1 ok enqueue 1"), "unexpected");
         assert_eq!(

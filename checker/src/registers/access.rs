@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::history::Unpaired;
+use crate::history::PairingError;
 use crate::models::register::{CLEAR, Register, RegisterOp, RegisterRet, RegisterSpec};
 use crate::models::{Model, NilReads, Specification, Undecodable};
 use crate::{Cause, History, Operation, Outcome, Value, Verdict};
@@ -20,26 +20,26 @@ pub(crate) struct Access<'h> {
     /// The node that was asked, where known.
     pub(crate) node: Option<&'h str>,
     /// The index of its completion.
-    pub(crate) completed: Option<u64>,
+    pub(crate) completion_index: Option<u64>,
     op: RegisterOp,
     /// Without an answer it may not have taken effect.
     ret: Option<RegisterRet>,
     /// Whether it is a creation that surely found nothing, and not its own value.
-    found_nothing: bool,
+    found_empty: bool,
 }
 
 /// Why a history is not one of registers.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum Unreadable {
+pub(crate) enum HistoryError {
     #[error(transparent)]
-    Unpaired(#[from] Unpaired),
+    Unpaired(#[from] PairingError),
     #[error(transparent)]
     Undecodable(#[from] Undecodable),
 }
 
-impl From<Unreadable> for Verdict {
-    fn from(unreadable: Unreadable) -> Verdict {
-        Verdict::Unknown(Cause::Undecided(unreadable.to_string()))
+impl From<HistoryError> for Verdict {
+    fn from(error: HistoryError) -> Verdict {
+        Verdict::Unknown(Cause::Undecided(error.to_string()))
     }
 }
 
@@ -47,15 +47,15 @@ impl From<Unreadable> for Verdict {
 pub(crate) const ALLOCATION_BYTES: usize = 24;
 
 /// Bytes that the accesses of a history take, with the operations that they are read from.
-pub(crate) fn bytes(history: &History) -> usize {
+pub(crate) fn memory_bytes(history: &History) -> usize {
     history.events.len() / 2 * (size_of::<Operation<'_>>() + 2 * size_of::<Access<'_>>())
 }
 
 /// The accesses of a history in the order of their invocations. What failed, and reads that show nothing, are left out.
-pub(crate) fn accesses<'h>(history: &'h History, initial: &Value) -> Result<Vec<Access<'h>>, Unreadable> {
+pub(crate) fn decode_accesses<'h>(history: &'h History, initial: &Value) -> Result<Vec<Access<'h>>, HistoryError> {
     let mut specification = RegisterSpec::new(initial.clone());
-    let mut all = Vec::new();
-    let (mut open, mut incarnations) = (BTreeMap::new(), 0);
+    let mut accesses = Vec::new();
+    let (mut current_incarnations, mut incarnation_count) = (BTreeMap::new(), 0);
     let operations = history.operations()?;
     if operations.iter().any(|operation| matches!(operation.f(), "delete" | CLEAR)) {
         specification.nil_reads = NilReads::Absent;
@@ -66,85 +66,99 @@ pub(crate) fn accesses<'h>(history: &'h History, initial: &Value) -> Result<Vec<
             let (index, process) = (operation.index(), operation.process());
             let node = operation.invocation.node.as_deref();
             let completed = operation.completion.map(|event| event.index);
-            let own = *open.entry(process).or_insert_with(|| {
-                incarnations += 1;
-                incarnations
+            let incarnation = *current_incarnations.entry(process).or_insert_with(|| {
+                incarnation_count += 1;
+                incarnation_count
             });
             if ret.is_none() {
-                open.remove(&process);
+                current_incarnations.remove(&process);
             }
-            all.push(Access { index, process, incarnation: own, key, node, completed, op, ret, found_nothing: false });
+            accesses.push(Access {
+                index,
+                process,
+                incarnation,
+                key,
+                node,
+                completion_index: completed,
+                op,
+                ret,
+                found_empty: false,
+            });
         }
     }
-    Ok(all)
+    Ok(accesses)
 }
 
 /// Why it is not known which write each read shows.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Untraced {
+pub(crate) enum SourceError {
     /// The history does not show it, and why.
     Undecided(String),
     /// No order explains this access: the pattern's name, and where it is.
-    Bad(&'static str, usize),
+    BadPattern(&'static str, usize),
 }
 
-/// What [`sources`] can trace: without the writes that had no answer and that nobody saw, for they need never take effect.
-pub(crate) fn traceable(mut all: Vec<Access<'_>>) -> Vec<Access<'_>> {
-    let seen: BTreeSet<(&Value, &Value)> = all.iter().filter_map(|one| Some((one.key, one.observed()?))).collect();
-    let is_seen = |one: &Access<'_>| one.wrote().is_some_and(|new| seen.contains(&(one.key, new)));
-    let kept: Vec<bool> = all.iter().map(|one| !one.pending() || is_seen(one)).collect();
-    let lone = lone_creations(&all);
-    all.iter_mut().zip(lone).for_each(|(one, lone)| one.found_nothing = lone);
-    let mut kept = kept.into_iter();
-    all.retain(|_| kept.next().is_some_and(|kept| kept));
-    all
+/// What [`find_source_writes`] can trace: without the writes that had no answer and that nobody saw, for they need
+/// never take effect.
+pub(crate) fn drop_unobserved_writes(mut accesses: Vec<Access<'_>>) -> Vec<Access<'_>> {
+    let observed_values: BTreeSet<(&Value, &Value)> =
+        accesses.iter().filter_map(|access| Some((access.key, access.observed()?))).collect();
+    let is_observed =
+        |access: &Access<'_>| access.written_value().is_some_and(|new| observed_values.contains(&(access.key, new)));
+    let keep: Vec<bool> = accesses.iter().map(|access| !access.is_pending() || is_observed(access)).collect();
+    let unique_create = find_unique_creates(&accesses);
+    accesses.iter_mut().zip(unique_create).for_each(|(access, unique_create)| access.found_empty = unique_create);
+    let mut keep = keep.into_iter();
+    accesses.retain(|_| keep.next().is_some_and(|keep| keep));
+    accesses
 }
 
 /// Which accesses create what nobody else writes, not even without an answer: what they found was not that.
-fn lone_creations(all: &[Access<'_>]) -> Vec<bool> {
+fn find_unique_creates(accesses: &[Access<'_>]) -> Vec<bool> {
     let mut writes: BTreeMap<(&Value, &Value), usize> = BTreeMap::new();
-    for one in all {
-        if let Some(new) = one.wrote() {
-            *writes.entry((one.key, new)).or_default() += 1;
+    for access in accesses {
+        if let Some(new) = access.written_value() {
+            *writes.entry((access.key, new)).or_default() += 1;
         }
     }
-    let is_lone = |one: &Access<'_>| one.wrote().is_some_and(|new| writes[&(one.key, new)] == 1);
-    all.iter().map(|one| matches!(one.op, RegisterOp::Create(_)) && is_lone(one)).collect()
+    let is_only_writer =
+        |access: &Access<'_>| access.written_value().is_some_and(|new| writes[&(access.key, new)] == 1);
+    accesses.iter().map(|access| matches!(access.op, RegisterOp::Create(_)) && is_only_writer(access)).collect()
 }
 
 /// The write that each access shows; `None` for the initial value and for what shows nothing.
-pub(crate) fn sources(all: &[Access<'_>], initial: &Value) -> Result<Vec<Option<usize>>, Untraced> {
+pub(crate) fn find_source_writes(accesses: &[Access<'_>], initial: &Value) -> Result<Vec<Option<usize>>, SourceError> {
     let mut writers: BTreeMap<(&Value, &Value), usize> = BTreeMap::new();
-    for (at, access) in all.iter().enumerate() {
+    for (position, access) in accesses.iter().enumerate() {
         if !access.is_plain() {
-            let why = format!(
+            let reason = format!(
                 "#{} is a create or delete, but this model needs every written value to be unique",
                 access.index
             );
-            return Err(Untraced::Undecided(why));
+            return Err(SourceError::Undecided(reason));
         }
-        let Some(wrote) = access.wrote() else { continue };
-        if wrote == initial || writers.insert((access.key, wrote), at).is_some() {
-            let why = format!(
-                "#{} wrote {wrote} a second time, but this model needs every written value to be unique",
+        let Some(written_value) = access.written_value() else { continue };
+        if written_value == initial || writers.insert((access.key, written_value), position).is_some() {
+            let reason = format!(
+                "#{} wrote {written_value} a second time, but this model needs every written value to be unique",
                 access.index
             );
-            return Err(Untraced::Undecided(why));
+            return Err(SourceError::Undecided(reason));
         }
     }
-    let source = |(at, access): (usize, &Access<'_>)| match access.observed() {
-        _ if access.is_bogus() => Err(Untraced::Bad("BogusRefusal", at)),
-        Some(seen) if seen != initial => {
-            let writer = writers.get(&(access.key, seen)).copied();
-            writer.map(Some).ok_or(Untraced::Bad("ThinAirRead", at))
+    let source_of = |(position, access): (usize, &Access<'_>)| match access.observed() {
+        _ if access.is_bogus_refusal() => Err(SourceError::BadPattern("BogusRefusal", position)),
+        Some(observed_value) if observed_value != initial => {
+            let writer = writers.get(&(access.key, observed_value)).copied();
+            writer.map(Some).ok_or(SourceError::BadPattern("ThinAirRead", position))
         }
         _ => Ok(None),
     };
-    all.iter().enumerate().map(source).collect()
+    accesses.iter().enumerate().map(source_of).collect()
 }
 
-/// Why an access that [`sources`] found bad can't be, in words.
-pub(crate) fn describe_untraced(pattern: &str, access: &Access<'_>) -> String {
+/// Why an access that [`find_source_writes`] found bad can't be, in words.
+pub(crate) fn describe_bad_pattern(pattern: &str, access: &Access<'_>) -> String {
     if pattern == "BogusRefusal" {
         format!("#{} was refused although the current value was the one that it expected", access.index)
     } else {
@@ -155,7 +169,7 @@ pub(crate) fn describe_untraced(pattern: &str, access: &Access<'_>) -> String {
 static ABSENT: Value = Value::Nil;
 
 impl Access<'_> {
-    pub(crate) fn pending(&self) -> bool {
+    pub(crate) fn is_pending(&self) -> bool {
         self.ret.is_none()
     }
 
@@ -167,16 +181,16 @@ impl Access<'_> {
     /// The value that it surely saw.
     pub(crate) fn observed(&self) -> Option<&Value> {
         match (&self.op, self.ret.as_ref()?) {
-            (_, RegisterRet::Value(seen) | RegisterRet::Refused(seen)) => Some(seen),
+            (_, RegisterRet::Value(current) | RegisterRet::Refused(current)) => Some(current),
             (RegisterOp::Cas(old, _), RegisterRet::Done) => Some(old),
             (RegisterOp::Claim(_), RegisterRet::Done) => Some(&ABSENT),
-            (RegisterOp::Create(_), RegisterRet::Done) if self.found_nothing => Some(&ABSENT),
+            (RegisterOp::Create(_), RegisterRet::Done) if self.found_empty => Some(&ABSENT),
             _ => None,
         }
     }
 
     /// The value that it left, if it took effect.
-    pub(crate) fn wrote(&self) -> Option<&Value> {
+    pub(crate) fn written_value(&self) -> Option<&Value> {
         match (&self.op, &self.ret) {
             (RegisterOp::Read, _) | (_, Some(RegisterRet::Refused(_))) => None,
             (
@@ -188,15 +202,15 @@ impl Access<'_> {
     }
 
     /// Whether it can take effect, and be answered as it was, while the register holds `current`.
-    pub(crate) fn fits(&self, current: &Value) -> bool {
+    pub(crate) fn is_legal_in(&self, current: &Value) -> bool {
         Register(current.clone()).step(&self.op, self.ret.as_ref()).is_some()
     }
 
     /// Whether its answer contradicts itself: refused because of the very value that it expected.
-    pub(crate) fn is_bogus(&self) -> bool {
+    pub(crate) fn is_bogus_refusal(&self) -> bool {
         match (&self.op, &self.ret) {
-            (RegisterOp::Cas(old, _), Some(RegisterRet::Refused(seen))) => old == seen,
-            (RegisterOp::Claim(_) | RegisterOp::Create(_), Some(RegisterRet::Refused(seen))) => seen.is_nil(),
+            (RegisterOp::Cas(old, _), Some(RegisterRet::Refused(current))) => old == current,
+            (RegisterOp::Claim(_) | RegisterOp::Create(_), Some(RegisterRet::Refused(current))) => current.is_nil(),
             _ => false,
         }
     }
@@ -206,36 +220,38 @@ impl Access<'_> {
     pub(crate) fn is_plain(&self) -> bool {
         match (&self.op, &self.ret) {
             (_, Some(RegisterRet::Refused(_))) => true,
-            (RegisterOp::Create(_), _) => self.found_nothing,
+            (RegisterOp::Create(_), _) => self.found_empty,
             (op, _) => *op != RegisterOp::Delete,
         }
     }
 
     /// What it did, in the words of evidence.
     pub(crate) fn describe(&self) -> String {
-        let of = if self.key.is_nil() { String::new() } else { format!(" on key {}", self.key) };
-        let did = RegisterSpec::new(Value::Nil).say(&self.op, self.ret.as_ref());
-        format!("#{}, process {}: {did}{of}", self.index, self.process)
+        let key_suffix = if self.key.is_nil() { String::new() } else { format!(" on key {}", self.key) };
+        let action = RegisterSpec::new(Value::Nil).say(&self.op, self.ret.as_ref());
+        format!("#{}, process {}: {action}{key_suffix}", self.index, self.process)
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::drawing::draw;
+    use crate::history::notation::parse_history;
 
     /// What the operation saw and wrote.
-    fn read(line: &str, initial: &Value) -> String {
-        let (history, nothing) = (draw(line), "-".to_owned());
-        let all = accesses(&history, initial).unwrap();
-        let shown = |value: Option<&Value>| value.map_or(nothing.clone(), ToString::to_string);
-        let describe = |one: &Access<'_>| format!("{} {}", shown(one.observed()), shown(one.wrote()));
-        all.iter().map(describe).collect::<Vec<_>>().join(", ")
+    fn summarize(line: &str, initial: &Value) -> String {
+        let (history, placeholder) = (parse_history(line), "-".to_owned());
+        let accesses = decode_accesses(&history, initial).unwrap();
+        let format_value = |value: Option<&Value>| value.map_or(placeholder.clone(), ToString::to_string);
+        let describe = |access: &Access<'_>| {
+            format!("{} {}", format_value(access.observed()), format_value(access.written_value()))
+        };
+        accesses.iter().map(describe).collect::<Vec<_>>().join(", ")
     }
 
     #[test]
-    fn refusals_are_reads_and_claims_saw_nothing_there() {
-        let read = |line: &str| read(line, &Value::Nil);
+    fn refusals_are_reads_and_claims_observe_nil() {
+        let read = |line: &str| summarize(line, &Value::Nil);
         assert_eq!(read("0 invoke cas [1 2]\n0 ok cas [1 2]"), "1 2");
         assert_eq!(read("0 invoke cas [1 2]\n0 ok cas {refused 3}"), "3 -");
         assert_eq!(read("0 invoke cas [1 2]\n0 info cas"), "- 2");
@@ -246,13 +262,13 @@ mod tests {
     }
 
     #[test]
-    fn a_nil_read_says_nothing_of_a_register_that_always_holds_a_value() {
-        assert_eq!(read("0 invoke read\n0 ok read nil", &Value::Nil), "nil -");
-        assert_eq!(read("0 invoke read\n0 ok read nil", &Value::Int(0)), "");
+    fn ignores_a_nil_read_of_a_register_with_an_initial_value() {
+        assert_eq!(summarize("0 invoke read\n0 ok read nil", &Value::Nil), "nil -");
+        assert_eq!(summarize("0 invoke read\n0 ok read nil", &Value::Int(0)), "");
     }
 
     #[test]
-    fn a_history_of_something_else_is_not_read() {
-        assert!(accesses(&draw("0 invoke enqueue 1\n0 ok enqueue 1"), &Value::Nil).is_err());
+    fn rejects_a_non_register_history() {
+        assert!(decode_accesses(&parse_history("0 invoke enqueue 1\n0 ok enqueue 1"), &Value::Nil).is_err());
     }
 }

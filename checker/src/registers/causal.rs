@@ -8,7 +8,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::limits::{Budget, Limits};
-use crate::registers::past::{Bad, Clocks, Order, Stop, evidence, traced};
+use crate::registers::past::{
+    BadPattern, CausalOrder, CheckError, VectorClocks, decode_with_sources, pattern_evidence,
+};
 use crate::txn::graph::Graph;
 use crate::{Cause, Checker, History, Value, Verdict};
 
@@ -32,34 +34,34 @@ impl Default for Causal {
 }
 
 /// The order of writes that one process has to assume.
-struct Assumed<'o, 'a, 'h> {
-    order: &'o Order<'a, 'h>,
+struct ProcessView<'o, 'a, 'h> {
+    order: &'o CausalOrder<'a, 'h>,
     graph: &'o Graph,
     /// Its last access: what did not happen before that, it knows nothing of.
-    last: usize,
-    clocks: Clocks,
+    last_access: usize,
+    clocks: VectorClocks,
     /// Which writes come after each, as its reads show.
-    later: BTreeMap<usize, Vec<usize>>,
+    implied_successors: BTreeMap<usize, Vec<usize>>,
     /// Its reads that are to be looked at, again if their clocks have grown.
-    open: BTreeSet<usize>,
+    unchecked_reads: BTreeSet<usize>,
 }
 
-impl Assumed<'_, '_, '_> {
-    fn explain(mut self, budget: &Budget) -> Result<(), Stop> {
-        while let Some(read) = self.open.pop_first() {
-            budget.in_time()?;
-            let before: Vec<usize> = self.order.latest(&self.clocks, read).collect();
-            for write in before {
-                let holds = |first, then| self.order.holds_by(&self.clocks, first, then);
+impl ProcessView<'_, '_, '_> {
+    fn check_reads(mut self, budget: &Budget) -> Result<(), CheckError> {
+        while let Some(read) = self.unchecked_reads.pop_first() {
+            budget.check_deadline()?;
+            let visible_writes: Vec<usize> = self.order.latest_visible_writes(&self.clocks, read).collect();
+            for write in visible_writes {
+                let happens_before = |first, second| self.order.happens_before_in(&self.clocks, first, second);
                 match self.order.source[read] {
-                    None => return Err(Stop::Bad(("WriteHBInitRead", vec![write, read]))),
-                    Some(source) if source == write || holds(write, source) => {}
-                    Some(source) if holds(source, write) => {
-                        return Err(Stop::Bad(("CyclicHB", vec![source, write, read])));
+                    None => return Err(CheckError::Violation(("WriteHBInitRead", vec![write, read]))),
+                    Some(source) if source == write || happens_before(write, source) => {}
+                    Some(source) if happens_before(source, write) => {
+                        return Err(CheckError::Violation(("CyclicHB", vec![source, write, read])));
                     }
                     Some(source) => {
-                        self.later.entry(write).or_default().push(source);
-                        self.spread(write, source, budget)?;
+                        self.implied_successors.entry(write).or_default().push(source);
+                        self.propagate_clock(write, source, budget)?;
                     }
                 }
             }
@@ -67,46 +69,57 @@ impl Assumed<'_, '_, '_> {
         Ok(())
     }
 
-    /// Tells all that follows on `then` what was known at `first`.
-    fn spread(&mut self, first: usize, then: usize, budget: &Budget) -> Result<(), Cause> {
-        let mut changed = vec![(first, then)];
-        while let Some((from, at)) = changed.pop() {
-            if !self.clocks.learn(at, from) {
+    /// Tells all that follows on `second` what was known at `first`.
+    fn propagate_clock(&mut self, first: usize, second: usize, budget: &Budget) -> Result<(), Cause> {
+        let mut worklist = vec![(first, second)];
+        while let Some((from, target)) = worklist.pop() {
+            if !self.clocks.merge(target, from) {
                 continue;
             }
-            budget.in_time()?;
-            let is_own = self.order.place[at].0 == self.order.place[self.last].0;
-            if is_own && self.order.all[at].observed().is_some() {
-                self.open.insert(at);
+            budget.check_deadline()?;
+            let is_same_process = self.order.process_seq[target].0 == self.order.process_seq[self.last_access].0;
+            if is_same_process && self.order.accesses[target].observed().is_some() {
+                self.unchecked_reads.insert(target);
             }
-            let known = |next: &usize| *next == self.last || self.order.holds(*next, self.last);
-            let after = self.graph.out(u32::try_from(at).expect("accesses are counted in 32 bits"));
-            let after =
-                after.iter().map(|(next, _)| *next as usize).chain(self.later.get(&at).into_iter().flatten().copied());
-            changed.extend(after.filter(known).map(|next| (at, next)));
+            let is_visible =
+                |next: &usize| *next == self.last_access || self.order.happens_before(*next, self.last_access);
+            let successors = self.graph.outgoing(u32::try_from(target).expect("accesses are counted in 32 bits"));
+            let successors = successors
+                .iter()
+                .map(|(next, _)| *next as usize)
+                .chain(self.implied_successors.get(&target).into_iter().flatten().copied());
+            worklist.extend(successors.filter(is_visible).map(|next| (target, next)));
         }
         Ok(())
     }
 }
 
 impl Causal {
-    fn judge(&self, order: &mut Order<'_, '_>, budget: &Budget) -> Result<(), Stop> {
-        let conflicts = order.causal(budget)?;
+    fn find_bad_pattern(&self, order: &mut CausalOrder<'_, '_>, budget: &Budget) -> Result<(), CheckError> {
+        let conflicts = order.check_causal_patterns(budget)?;
         if !self.memory || conflicts.is_empty() {
             return Ok(());
         }
         let graph = order.graph(&[]).build();
-        let mut processes: Vec<(usize, BTreeSet<usize>)> = vec![(0, BTreeSet::new()); order.processes];
-        for (at, access) in order.all.iter().enumerate() {
-            let (last, reads) = &mut processes[order.place[at].0];
-            *last = at;
+        let mut processes: Vec<(usize, BTreeSet<usize>)> = vec![(0, BTreeSet::new()); order.process_count];
+        for (position, access) in order.accesses.iter().enumerate() {
+            let (last_access, reads) = &mut processes[order.process_seq[position].0];
+            *last_access = position;
             if access.observed().is_some() {
-                reads.insert(at);
+                reads.insert(position);
             }
         }
-        for (last, open) in processes {
-            let clocks = order.clocks.copy(budget)?;
-            Assumed { order, graph: &graph, last, clocks, later: BTreeMap::new(), open }.explain(budget)?;
+        for (last_access, unchecked_reads) in processes {
+            let clocks = order.clocks.try_clone(budget)?;
+            ProcessView {
+                order,
+                graph: &graph,
+                last_access,
+                clocks,
+                implied_successors: BTreeMap::new(),
+                unchecked_reads,
+            }
+            .check_reads(budget)?;
         }
         Ok(())
     }
@@ -119,22 +132,23 @@ impl Checker for Causal {
 
     fn check(&self, history: &History) -> Verdict {
         let budget = Budget::start(self.limits);
-        let (all, source) = match traced(history, &self.initial, &budget) {
+        let (accesses, source) = match decode_with_sources(history, &self.initial, &budget) {
             Ok(traced) => traced,
             Err(verdict) => return verdict,
         };
-        if all.len() > self.operations {
+        if accesses.len() > self.operations {
             return Verdict::Unknown(Cause::States(self.operations as u64));
         }
-        let invalid = |(pattern, at): Bad| Verdict::Invalid(vec![evidence(pattern, &at, &all)]);
-        let mut order = Order::new(&all, source);
-        if let Some(cause) = budget.out_of_memory(order.bytes(2)) {
+        let to_verdict =
+            |(pattern, positions): BadPattern| Verdict::Invalid(vec![pattern_evidence(pattern, &positions, &accesses)]);
+        let mut order = CausalOrder::new(&accesses, source);
+        if let Some(cause) = budget.out_of_memory(order.memory_bytes(2)) {
             return Verdict::Unknown(cause);
         }
-        match self.judge(&mut order, &budget) {
-            Err(Stop::Unknown(cause)) => Verdict::Unknown(cause),
-            Err(Stop::Bad(bad)) => invalid(bad),
-            Ok(()) if all.iter().all(|access| access.observed().is_none()) => Verdict::vacuous("nothing was read"),
+        match self.find_bad_pattern(&mut order, &budget) {
+            Err(CheckError::Unknown(cause)) => Verdict::Unknown(cause),
+            Err(CheckError::Violation(bad)) => to_verdict(bad),
+            Ok(()) if accesses.iter().all(|access| access.observed().is_none()) => Verdict::vacuous("nothing was read"),
             Ok(()) => Verdict::VALID,
         }
     }
@@ -143,12 +157,12 @@ impl Checker for Causal {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::drawing::{anomalies, registers};
+    use crate::history::notation::{anomalies, expand_register_ops};
     use crate::history::random;
-    use crate::registers::access::{Access, accesses, sources, traceable};
+    use crate::registers::access::{Access, decode_accesses, drop_unobserved_writes, find_source_writes};
 
     fn check(memory: bool, operations: &str) -> String {
-        anomalies(&Causal { memory, ..Causal::default() }, &registers(operations))
+        anomalies(&Causal { memory, ..Causal::default() }, &expand_register_ops(operations))
     }
 
     #[test]
@@ -162,35 +176,35 @@ mod tests {
     }
 
     #[test]
-    fn causal_memory_forbids_a_process_to_change_its_mind() {
+    fn causal_memory_requires_one_write_order_per_process() {
         assert_eq!(check(false, "1wx1 2wx2 2rx1 2rx2"), "valid");
         assert_eq!(check(true, "1wx1 2wx2 2rx1 2rx2"), "CyclicHB");
         assert_eq!(check(true, "1wx1 2wx2 1rx2 2rx1"), "valid");
     }
 
     #[test]
-    fn what_was_not_answered_may_happen_after_what_its_process_does_next() {
-        let late = "1 invoke write 1\n1 info write 1\n1 invoke read\n1 ok read nil\n1 invoke read\n1 ok read 1\n";
-        assert_eq!(anomalies(&Causal::default(), late), "valid");
-        let back = format!("{late}1 invoke read\n1 ok read nil");
-        assert_eq!(anomalies(&Causal::default(), &back), "WriteCOInitRead");
+    fn a_pending_write_may_take_effect_after_later_operations_of_its_process() {
+        let late_write = "1 invoke write 1\n1 info write 1\n1 invoke read\n1 ok read nil\n1 invoke read\n1 ok read 1\n";
+        assert_eq!(anomalies(&Causal::default(), late_write), "valid");
+        let reverted = format!("{late_write}1 invoke read\n1 ok read nil");
+        assert_eq!(anomalies(&Causal::default(), &reverted), "WriteCOInitRead");
     }
 
     #[test]
-    fn a_creation_found_nothing_unless_its_value_may_have_been_there() {
+    fn a_create_observes_nil_unless_its_value_may_already_exist() {
         assert_eq!(check(true, "1cx1 1wx2 2rx2 2rx0"), "WriteCOInitRead");
         assert_eq!(check(true, "1cx1 2rx0 2rx1 2wx2 1rx2"), "valid");
         assert_eq!(check(true, "1wx1 1cx2 1rx2"), "WriteCOInitRead");
         // the write without answer may be why the creation succeeds
         let pending = "3 invoke write x=2\n3 info write x=2\n";
-        let lines = pending.to_owned() + &registers("1wx1 1cx2");
+        let lines = pending.to_owned() + &expand_register_ops("1wx1 1cx2");
         assert_eq!(anomalies(&Causal::default(), &lines), "unknown");
     }
 
     /// What the definition says: every operation (of CM: with all that its process did before) is explained by some order
     /// of its causal past. The smallest causal order decides, because a larger one only constrains more.
     struct Definition<'a, 'h> {
-        all: &'a [Access<'h>],
+        accesses: &'a [Access<'h>],
         /// Whether the first comes before the second.
         before: Vec<Vec<bool>>,
         memory: bool,
@@ -198,51 +212,55 @@ mod tests {
 
     impl Definition<'_, '_> {
         fn holds(&self) -> bool {
-            let acyclic = (0..self.all.len()).all(|at| !self.before[at][at]);
-            acyclic && (0..self.all.len()).all(|at| self.explains(at, &mut Vec::new()))
+            let acyclic = (0..self.accesses.len()).all(|at| !self.before[at][at]);
+            acyclic && (0..self.accesses.len()).all(|at| self.can_extend_order(at, &mut Vec::new()))
         }
 
         /// Whether the past of `last` can be put behind `order` so that what must be explained is.
-        fn explains(&self, last: usize, order: &mut Vec<usize>) -> bool {
-            let past: Vec<usize> = (0..self.all.len()).filter(|&at| at == last || self.before[at][last]).collect();
+        fn can_extend_order(&self, last: usize, order: &mut Vec<usize>) -> bool {
+            let past: Vec<usize> = (0..self.accesses.len()).filter(|&at| at == last || self.before[at][last]).collect();
             if order.len() == past.len() {
                 return true;
             }
             past.iter().any(|&next| {
-                let free =
+                let is_ready =
                     !order.contains(&next) && past.iter().all(|&at| !self.before[at][next] || order.contains(&at));
-                let own = self.all[next].incarnation == self.all[last].incarnation;
-                let judged = next == last || (self.memory && own);
-                if !free || (judged && !self.shows_the_last(next, order)) {
+                let is_same_process = self.accesses[next].incarnation == self.accesses[last].incarnation;
+                let is_checked = next == last || (self.memory && is_same_process);
+                if !is_ready || (is_checked && !self.observes_latest_write(next, order)) {
                     return false;
                 }
                 order.push(next);
-                let explained = self.explains(last, order);
+                let explained = self.can_extend_order(last, order);
                 order.pop();
                 explained
             })
         }
 
-        fn shows_the_last(&self, read: usize, order: &[usize]) -> bool {
-            let read = &self.all[read];
-            let held =
-                order.iter().rev().filter(|&&at| self.all[at].key == read.key).find_map(|&at| self.all[at].wrote());
-            read.observed().is_none_or(|seen| seen == held.unwrap_or(&Value::Nil)) && !read.is_bogus()
+        fn observes_latest_write(&self, read: usize, order: &[usize]) -> bool {
+            let read = &self.accesses[read];
+            let current_value = order
+                .iter()
+                .rev()
+                .filter(|&&at| self.accesses[at].key == read.key)
+                .find_map(|&at| self.accesses[at].written_value());
+            read.observed().is_none_or(|observed| observed == current_value.unwrap_or(&Value::Nil))
+                && !read.is_bogus_refusal()
         }
     }
 
-    fn causal_order(all: &[Access<'_>], sources: &[Option<usize>]) -> Vec<Vec<bool>> {
-        let mut before = vec![vec![false; all.len()]; all.len()];
-        for at in 0..all.len() {
+    fn causal_order(accesses: &[Access<'_>], sources: &[Option<usize>]) -> Vec<Vec<bool>> {
+        let mut before = vec![vec![false; accesses.len()]; accesses.len()];
+        for at in 0..accesses.len() {
             (0..at)
-                .filter(|&first| all[first].incarnation == all[at].incarnation)
+                .filter(|&first| accesses[first].incarnation == accesses[at].incarnation)
                 .for_each(|first| before[first][at] = true);
             sources[at].into_iter().for_each(|write| before[write][at] = true);
         }
-        for middle in 0..all.len() {
-            for first in 0..all.len() {
-                for then in 0..all.len() {
-                    before[first][then] |= before[first][middle] && before[middle][then];
+        for middle in 0..accesses.len() {
+            for first in 0..accesses.len() {
+                for second in 0..accesses.len() {
+                    before[first][second] |= before[first][middle] && before[middle][second];
                 }
             }
         }
@@ -250,22 +268,30 @@ mod tests {
     }
 
     #[test]
-    fn agrees_with_every_order_tried_on_random_histories() {
+    fn agrees_with_brute_force_on_random_histories() {
         let mut counts = [[0_u64; 2]; 2];
-        for seed in 0..random::histories() {
-            let history = random::registers(seed);
-            let all = traceable(accesses(&history, &Value::Nil).unwrap());
-            let Ok(sources) = sources(&all, &Value::Nil) else { continue };
-            let before = causal_order(&all, &sources);
+        for seed in 0..random::history_count() {
+            let history = random::register_history(seed);
+            let accesses = drop_unobserved_writes(decode_accesses(&history, &Value::Nil).unwrap());
+            let Ok(sources) = find_source_writes(&accesses, &Value::Nil) else { continue };
+            let before = causal_order(&accesses, &sources);
             for (memory, counts) in [false, true].into_iter().zip(&mut counts) {
-                let truth = Definition { all: &all, before: before.clone(), memory }.holds();
+                let is_valid = Definition { accesses: &accesses, before: before.clone(), memory }.holds();
                 let verdict = Causal { memory, ..Causal::default() }.check(&history);
-                let described = || all.iter().map(Access::describe).collect::<Vec<_>>().join("\n");
-                assert_eq!(verdict.is_invalid(), !truth, "memory {memory}, seed {seed}: {verdict:?}\n{}", described());
-                counts[usize::from(truth)] += 1;
+                let describe_all = || accesses.iter().map(Access::describe).collect::<Vec<_>>().join("\n");
+                assert_eq!(
+                    verdict.is_invalid(),
+                    !is_valid,
+                    "memory {memory}, seed {seed}: {verdict:?}\n{}",
+                    describe_all()
+                );
+                counts[usize::from(is_valid)] += 1;
             }
         }
         println!("(violated, satisfied) for CC and CM: {counts:?}");
-        assert!(random::histories() < 20_000 || counts.iter().all(|[broken, kept]| *broken > 100 && *kept > 100));
+        assert!(
+            random::history_count() < 20_000
+                || counts.iter().all(|[violated, satisfied]| *violated > 100 && *satisfied > 100)
+        );
     }
 }

@@ -1,11 +1,11 @@
-//! Causal consistency with convergence: everybody sees a write with all that happened before it, and all agree on the order of
-//! two writes of one key that they both see. It is what `causal` means for transactions too (Cerone, Bernardi & Gotsman,
-//! CONCUR 2015; Biswas & Enea, OOPSLA 2019), and `CCv` of Bouajjani, Enea, Guerraoui and Hamza (POPL 2017), whose patterns it
-//! looks for. Causal memory is another condition ([`Causal`](super::causal::Causal)): a store where the last writer wins has
-//! this one, and not that.
+//! Causal consistency with convergence: everybody sees a write with all that happened before it, and all agree on the
+//! order of two writes of one key that they both see. It is what `causal` means for transactions too (Cerone, Bernardi
+//! & Gotsman, CONCUR 2015; Biswas & Enea, OOPSLA 2019), and `CCv` of Bouajjani, Enea, Guerraoui and Hamza (POPL 2017),
+//! whose patterns it looks for. Causal memory is another condition ([`Causal`](super::check_causal_patterns::Causal)):
+//! a store where the last writer wins has this one, and not that.
 
 use crate::limits::{Budget, Limits};
-use crate::registers::past::{Bad, Order, Stop, evidence, traced};
+use crate::registers::past::{BadPattern, CausalOrder, CheckError, decode_with_sources, pattern_evidence};
 use crate::{Checker, History, Value, Verdict};
 
 /// The checker, for registers of any number of keys, judged together, and writes of distinct values.
@@ -24,23 +24,24 @@ impl Checker for Convergence {
 
     fn check(&self, history: &History) -> Verdict {
         let budget = Budget::start(self.limits);
-        let (all, source) = match traced(history, &self.initial, &budget) {
+        let (accesses, source) = match decode_with_sources(history, &self.initial, &budget) {
             Ok(traced) => traced,
             Err(verdict) => return verdict,
         };
-        let invalid = |(pattern, at): Bad| Verdict::Invalid(vec![evidence(pattern, &at, &all)]);
-        let mut order = Order::new(&all, source);
-        if let Some(cause) = budget.out_of_memory(order.bytes(1)) {
+        let to_verdict =
+            |(pattern, positions): BadPattern| Verdict::Invalid(vec![pattern_evidence(pattern, &positions, &accesses)]);
+        let mut order = CausalOrder::new(&accesses, source);
+        if let Some(cause) = budget.out_of_memory(order.memory_bytes(1)) {
             return Verdict::Unknown(cause);
         }
-        let flaw = match order.causal(&budget) {
-            Ok(conflicts) => order.cycle("CyclicCF", &conflicts),
-            Err(Stop::Bad(bad)) => Some(bad),
-            Err(Stop::Unknown(cause)) => return Verdict::Unknown(cause),
+        let violation = match order.check_causal_patterns(&budget) {
+            Ok(conflicts) => order.find_cycle("CyclicCF", &conflicts),
+            Err(CheckError::Violation(bad)) => Some(bad),
+            Err(CheckError::Unknown(cause)) => return Verdict::Unknown(cause),
         };
-        match flaw {
-            Some(bad) => invalid(bad),
-            None if all.iter().all(|access| access.observed().is_none()) => Verdict::vacuous("nothing was read"),
+        match violation {
+            Some(bad) => to_verdict(bad),
+            None if accesses.iter().all(|access| access.observed().is_none()) => Verdict::vacuous("nothing was read"),
             None => Verdict::VALID,
         }
     }
@@ -49,16 +50,16 @@ impl Checker for Convergence {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::drawing::{anomalies, registers};
+    use crate::history::notation::{anomalies, expand_register_ops};
     use crate::history::random;
-    use crate::registers::access::{Access, accesses, sources, traceable};
+    use crate::registers::access::{Access, decode_accesses, drop_unobserved_writes, find_source_writes};
 
     fn check(operations: &str) -> String {
-        anomalies(&Convergence::default(), &registers(operations))
+        anomalies(&Convergence::default(), &expand_register_ops(operations))
     }
 
     #[test]
-    fn the_last_writer_may_win_and_all_agree_who_that_is() {
+    fn all_processes_must_agree_on_the_last_writer() {
         assert_eq!(check("1wx1 2wx2 1rx2 2rx2"), "valid");
         assert_eq!(check("1wx1 2wx2 1rx2 2rx1"), "CyclicCF");
         assert_eq!(check("1wz1 1wx1 1wy1 2wx2 2rz0 2ry1 2rx2"), "valid");
@@ -70,45 +71,49 @@ mod tests {
     }
 
     /// Whether some order of all accesses that keeps what happened before explains each read by the last write that it knows.
-    fn is_explained(order: &Order<'_, '_>, taken: &mut Vec<usize>) -> bool {
-        let count = order.all.len();
-        (taken.len() == count)
+    fn has_valid_order(order: &CausalOrder<'_, '_>, prefix: &mut Vec<usize>) -> bool {
+        let count = order.accesses.len();
+        (prefix.len() == count)
             || (0..count).any(|next| {
-                let is_free =
-                    !taken.contains(&next) && (0..count).all(|at| !order.holds(at, next) || taken.contains(&at));
-                let access = &order.all[next];
-                let known =
-                    taken.iter().rev().copied().filter(|at| order.holds(*at, next) && order.all[*at].key == access.key);
-                let held = || known.clone().find_map(|at| order.all[at].wrote()).unwrap_or(&Value::Nil);
-                if !is_free || access.observed().is_some_and(|seen| seen != held()) {
+                let is_ready = !prefix.contains(&next)
+                    && (0..count).all(|at| !order.happens_before(at, next) || prefix.contains(&at));
+                let access = &order.accesses[next];
+                let visible = prefix
+                    .iter()
+                    .rev()
+                    .copied()
+                    .filter(|at| order.happens_before(*at, next) && order.accesses[*at].key == access.key);
+                let current_value =
+                    || visible.clone().find_map(|at| order.accesses[at].written_value()).unwrap_or(&Value::Nil);
+                if !is_ready || access.observed().is_some_and(|observed| observed != current_value()) {
                     return false;
                 }
-                taken.push(next);
-                let is_explained = is_explained(order, taken);
-                taken.pop();
-                is_explained
+                prefix.push(next);
+                let is_valid = has_valid_order(order, prefix);
+                prefix.pop();
+                is_valid
             })
     }
 
     #[test]
-    fn agrees_with_every_order_tried_on_random_histories() {
+    fn agrees_with_brute_force_on_random_histories() {
         let mut counts = [0_u64; 2];
-        for seed in 0..random::histories() {
-            let history = random::registers(seed);
-            let all = traceable(accesses(&history, &Value::Nil).unwrap());
-            let Ok(source) = sources(&all, &Value::Nil) else { continue };
-            let mut order = Order::new(&all, source);
-            let is_own = (0..all.len()).any(|at| order.source[at] == Some(at));
-            let truth = !is_own
-                && order.happen(&[], &Budget::start(Limits::default())).unwrap()
-                && !all.iter().any(Access::is_bogus)
-                && is_explained(&order, &mut Vec::new());
+        for seed in 0..random::history_count() {
+            let history = random::register_history(seed);
+            let accesses = drop_unobserved_writes(decode_accesses(&history, &Value::Nil).unwrap());
+            let Ok(source) = find_source_writes(&accesses, &Value::Nil) else { continue };
+            let mut order = CausalOrder::new(&accesses, source);
+            let reads_itself = (0..accesses.len()).any(|at| order.source[at] == Some(at));
+            let is_valid = !reads_itself
+                && order.compute_clocks(&[], &Budget::start(Limits::default())).unwrap()
+                && !accesses.iter().any(Access::is_bogus_refusal)
+                && has_valid_order(&order, &mut Vec::new());
             let verdict = Convergence::default().check(&history);
-            let described = || all.iter().map(Access::describe).collect::<Vec<_>>().join("\n");
-            assert_eq!(verdict.is_invalid(), !truth, "seed {seed}: {verdict:?}\n{}", described());
-            counts[usize::from(truth)] += 1;
+            let describe_all = || accesses.iter().map(Access::describe).collect::<Vec<_>>().join("\n");
+            assert_eq!(verdict.is_invalid(), !is_valid, "seed {seed}: {verdict:?}\n{}", describe_all());
+            counts[usize::from(is_valid)] += 1;
         }
         println!("(violated, satisfied): {counts:?}");
-        assert!(random::histories() < 20_000 || counts.iter().all(|count| *count > 100));
+        assert!(random::history_count() < 20_000 || counts.iter().all(|count| *count > 100));
     }
 }

@@ -11,11 +11,11 @@ use std::time::Duration;
 
 use crate::finding::replicas::ReplicaAnomaly;
 use crate::finding::{Finding, record};
-use crate::registers::access::{Access, accesses};
+use crate::registers::access::{Access, decode_accesses};
 use crate::{Checker, Evidence, History, Outcome, Value, Verdict};
 
 /// At most so many answers that nothing explains are reported.
-const REPORTED: usize = 8;
+const MAX_REPORTED_RESPONSES: usize = 8;
 
 /// The checker, for registers.
 #[derive(Clone, Debug, Default)]
@@ -29,23 +29,23 @@ pub struct Eventual {
 }
 
 impl Eventual {
-    /// From `healed` to the last answer before agreement: the end of the last read that showed what is not its key's
+    /// From `healed_at` to the last answer before agreement: the end of the last read that showed what is not its key's
     /// final value. `None` if the keys never agree or nothing was read after the quiet period.
-    pub fn converged_after(&self, history: &History, healed: Duration) -> Option<Duration> {
+    pub fn converged_after(&self, history: &History, healed_at: Duration) -> Option<Duration> {
         if self.check(history) != Verdict::VALID {
             return None;
         }
         let operations = history.operations().ok()?;
-        let mut last: BTreeMap<&Value, &Value> = BTreeMap::new();
-        let mut converged = healed;
+        let mut final_values: BTreeMap<&Value, &Value> = BTreeMap::new();
+        let mut converged_at = healed_at;
         for operation in operations.iter().rev().filter(|operation| operation.f() == "read") {
-            let (Outcome::Ok(answer), Some(event)) = (operation.outcome(), operation.completion) else { continue };
-            let answer = answer.as_refused().unwrap_or(answer);
-            if *last.entry(&event.key).or_insert(answer) != answer {
-                converged = converged.max(event.time);
+            let (Outcome::Ok(response), Some(event)) = (operation.outcome(), operation.completion) else { continue };
+            let response = response.as_refused().unwrap_or(response);
+            if *final_values.entry(&event.key).or_insert(response) != response {
+                converged_at = converged_at.max(event.time);
             }
         }
-        Some(converged.saturating_sub(healed))
+        Some(converged_at.saturating_sub(healed_at))
     }
 }
 
@@ -59,26 +59,32 @@ impl Checker for Eventual {
     }
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
-        let accesses = match accesses(history, &self.initial) {
+        let accesses = match decode_accesses(history, &self.initial) {
             Ok(accesses) => accesses,
-            Err(unreadable) => return unreadable.into(),
+            Err(error) => return error.into(),
         };
-        let mut first: BTreeMap<&Value, (u64, &Value)> = BTreeMap::new();
-        let mut all = self.impossible(&accesses);
+        let mut first_reads: BTreeMap<&Value, (u64, &Value)> = BTreeMap::new();
+        let mut violations = self.find_impossible_responses(&accesses);
         for read in accesses.iter().filter(|access| access.index >= self.settled_from) {
-            let Some(seen) = read.observed() else { continue };
-            let (other, agreed) = *first.entry(read.key).or_insert((read.index, seen));
-            let at = read.index;
-            if agreed != seen {
-                let anomaly = ReplicaAnomaly::Diverged([(other, agreed.clone()), (at, seen.clone())]);
-                let described = |index, value| (index, format!("started after the settle time and read {value}"));
-                all.push(finding("divergence", anomaly, &[described(other, agreed), described(at, seen)], read.key));
-            } else if other == at {
-                all.extend(self.unexplained(&accesses, read, seen));
+            let Some(observed) = read.observed() else { continue };
+            let (first_index, first_value) = *first_reads.entry(read.key).or_insert((read.index, observed));
+            let read_index = read.index;
+            if first_value != observed {
+                let anomaly =
+                    ReplicaAnomaly::Diverged([(first_index, first_value.clone()), (read_index, observed.clone())]);
+                let describe_read = |index, value| (index, format!("started after the settle time and read {value}"));
+                violations.push(build_finding(
+                    "divergence",
+                    anomaly,
+                    &[describe_read(first_index, first_value), describe_read(read_index, observed)],
+                    read.key,
+                ));
+            } else if first_index == read_index {
+                violations.extend(self.check_final_value(&accesses, read, observed));
             }
         }
-        match (all.is_empty(), first.is_empty()) {
-            (false, _) => Verdict::Invalid(record(all, findings)),
+        match (violations.is_empty(), first_reads.is_empty()) {
+            (false, _) => Verdict::Invalid(record(violations, findings)),
             (true, true) => Verdict::vacuous("nothing was read after the settle time"),
             (true, false) => Verdict::VALID,
         }
@@ -88,83 +94,101 @@ impl Checker for Eventual {
 impl Eventual {
     /// Answers that no order of updates explains, whenever they were given: copies may be old, but none shows what nobody had
     /// begun to write, and nobody is refused because of what is not so.
-    fn impossible(&self, accesses: &[Access<'_>]) -> Vec<Finding> {
-        let mut first: BTreeMap<(&Value, &Value), u64> = BTreeMap::new();
+    fn find_impossible_responses(&self, accesses: &[Access<'_>]) -> Vec<Finding> {
+        let mut first_writes: BTreeMap<(&Value, &Value), u64> = BTreeMap::new();
         for write in accesses {
-            if let Some(new) = write.wrote() {
-                first.entry((write.key, new)).or_insert(write.index);
+            if let Some(new) = write.written_value() {
+                first_writes.entry((write.key, new)).or_insert(write.index);
             }
         }
-        let impossible = |one: &Access<'_>| {
-            let (seen, at) = (one.observed()?, one.index);
-            if one.is_bogus() {
-                let described = [(at, format!("was refused and reported the current value {seen}"))];
-                let anomaly = ReplicaAnomaly::WronglyRejected { write: at, current: seen.clone() };
-                return Some(finding("bogus-refusal", anomaly, &described, one.key));
+        let check_access = |access: &Access<'_>| {
+            let (observed, index) = (access.observed()?, access.index);
+            if access.is_bogus_refusal() {
+                let steps = [(index, format!("was refused and reported the current value {observed}"))];
+                let anomaly = ReplicaAnomaly::WronglyRejected { write: index, current: observed.clone() };
+                return Some(build_finding("bogus-refusal", anomaly, &steps, access.key));
             }
-            let begun = || first.get(&(one.key, seen)).is_some_and(|write| Some(*write) < one.completed);
-            if at >= self.settled_from || seen.is_nil() || *seen == self.initial || begun() {
+            let write_was_invoked = || {
+                first_writes.get(&(access.key, observed)).is_some_and(|write| Some(*write) < access.completion_index)
+            };
+            if index >= self.settled_from || observed.is_nil() || *observed == self.initial || write_was_invoked() {
                 return None;
             }
-            let anomaly = ReplicaAnomaly::NeverWritten { read: at, value: seen.clone() };
-            Some(finding("thin-air-read", anomaly, &[(at, format!("read {seen}"))], one.key))
+            let anomaly = ReplicaAnomaly::NeverWritten { read: index, value: observed.clone() };
+            Some(build_finding("thin-air-read", anomaly, &[(index, format!("read {observed}"))], access.key))
         };
-        accesses.iter().filter_map(impossible).take(REPORTED).collect()
+        accesses.iter().filter_map(check_access).take(MAX_REPORTED_RESPONSES).collect()
     }
 
-    /// Why `seen` can't be what is left of all updates of the key of `read`.
-    fn unexplained(&self, accesses: &[Access<'_>], read: &Access<'_>, seen: &Value) -> Option<Finding> {
-        let of_key = || accesses.iter().filter(|access| access.key == read.key && Some(access.index) < read.completed);
-        let before = |access: &&Access<'_>| access.completed.is_some_and(|ended| ended < read.index);
-        let updates = || of_key().filter(|access| access.wrote().is_some() && !access.pending()).filter(before);
-        let writers: Vec<&Access<'_>> = of_key().filter(|access| access.wrote() == Some(seen)).collect();
-        let shows = (read.index, format!("started after the settle time and read {seen}"));
-        let written = |write: &Access<'_>| (write.index, write.wrote().cloned().unwrap_or_default());
-        if *seen == self.initial {
+    /// Why `observed` can't be what is left of all updates of the key of `read`.
+    fn check_final_value(&self, accesses: &[Access<'_>], read: &Access<'_>, observed: &Value) -> Option<Finding> {
+        let key_accesses =
+            || accesses.iter().filter(|access| access.key == read.key && Some(access.index) < read.completion_index);
+        let completed_before_read =
+            |access: &&Access<'_>| access.completion_index.is_some_and(|completed_at| completed_at < read.index);
+        let updates = || {
+            key_accesses()
+                .filter(|access| access.written_value().is_some() && !access.is_pending())
+                .filter(completed_before_read)
+        };
+        let writers: Vec<&Access<'_>> =
+            key_accesses().filter(|access| access.written_value() == Some(observed)).collect();
+        let read_step = (read.index, format!("started after the settle time and read {observed}"));
+        let index_and_value = |write: &Access<'_>| (write.index, write.written_value().cloned().unwrap_or_default());
+        if *observed == self.initial {
             if self.ephemeral {
                 return None;
             }
             // A deletion that was answered before the write began can't have taken it away.
-            let outlives = |write: &Access<'_>| {
-                let ended = |deletion: &&Access<'_>| deletion.completed.is_some_and(|ended| ended < write.index);
-                writers.iter().all(|deletion| !deletion.pending() && ended(deletion))
+            let survives_deletes = |write: &Access<'_>| {
+                let precedes_write = |deletion: &&Access<'_>| {
+                    deletion.completion_index.is_some_and(|precedes_write| precedes_write < write.index)
+                };
+                writers.iter().all(|deletion| !deletion.is_pending() && precedes_write(deletion))
             };
-            let lost = updates().find(|update| update.wrote() != Some(seen) && outlives(update))?;
-            let anomaly = ReplicaAnomaly::Lost { write: written(lost), read: (read.index, seen.clone()) };
-            return Some(finding("lost", anomaly, &[did(lost), shows], read.key));
+            let lost_write =
+                updates().find(|update| update.written_value() != Some(observed) && survives_deletes(update))?;
+            let anomaly =
+                ReplicaAnomaly::Lost { write: index_and_value(lost_write), read: (read.index, observed.clone()) };
+            return Some(build_finding("lost", anomaly, &[describe_write(lost_write), read_step], read.key));
         }
         if writers.is_empty() {
-            let anomaly = ReplicaAnomaly::NeverWritten { read: read.index, value: seen.clone() };
-            return Some(finding("thin-air-read", anomaly, &[shows], read.key));
+            let anomaly = ReplicaAnomaly::NeverWritten { read: read.index, value: observed.clone() };
+            return Some(build_finding("thin-air-read", anomaly, &[read_step], read.key));
         }
-        let replaced = |write: &Access<'_>| {
-            updates().find(|later| {
-                let after = !write.pending() && write.completed.is_some_and(|ended| ended < later.index);
-                after && later.node.is_some() && later.node == write.node && later.wrote() != Some(seen)
+        let find_replacement = |write: &Access<'_>| {
+            updates().find(|replacements| {
+                let is_after_write = !write.is_pending()
+                    && write.completion_index.is_some_and(|precedes_write| precedes_write < replacements.index);
+                is_after_write
+                    && replacements.node.is_some()
+                    && replacements.node == write.node
+                    && replacements.written_value() != Some(observed)
             })
         };
-        let later: Option<Vec<&Access<'_>>> = writers.iter().map(|write| replaced(write)).collect();
-        let (old, new) = (*writers.first()?, *later?.first()?);
-        let anomaly = ReplicaAnomaly::Overwritten { old: written(old), new: written(new), read: read.index };
-        Some(finding("overwritten", anomaly, &[did(old), did(new), shows], read.key))
+        let replacements: Option<Vec<&Access<'_>>> = writers.iter().map(|write| find_replacement(write)).collect();
+        let (old, new) = (*writers.first()?, *replacements?.first()?);
+        let anomaly =
+            ReplicaAnomaly::Overwritten { old: index_and_value(old), new: index_and_value(new), read: read.index };
+        Some(build_finding("overwritten", anomaly, &[describe_write(old), describe_write(new), read_step], read.key))
     }
 }
 
 /// What a write did, for the argument.
-fn did(write: &Access<'_>) -> (u64, String) {
-    let at = write.node.map_or_else(String::new, |node| format!(" at {node}"));
-    let value = write.wrote().map_or_else(|| "nothing".to_owned(), ToString::to_string);
-    let ended = if write.pending() { "was not acknowledged" } else { "was acknowledged" };
-    (write.index, format!("wrote {value}{at} and {ended}"))
+fn describe_write(write: &Access<'_>) -> (u64, String) {
+    let node_suffix = write.node.map_or_else(String::new, |node| format!(" at {node}"));
+    let value = write.written_value().map_or_else(|| "nothing".to_owned(), ToString::to_string);
+    let status = if write.is_pending() { "was not acknowledged" } else { "was acknowledged" };
+    (write.index, format!("wrote {value}{node_suffix} and {status}"))
 }
 
 /// The operations with what each of them did, in the order of the argument; the last is the culprit.
-fn finding(name: &str, anomaly: ReplicaAnomaly, described: &[(u64, String)], key: &Value) -> Finding {
-    let mut operations: Vec<u64> = described.iter().map(|(index, _)| *index).collect();
+fn build_finding(name: &str, anomaly: ReplicaAnomaly, op_descriptions: &[(u64, String)], key: &Value) -> Finding {
+    let mut operations: Vec<u64> = op_descriptions.iter().map(|(index, _)| *index).collect();
     let culprit = operations.last().copied();
     operations.sort_unstable();
     operations.dedup();
-    let steps = described.iter().map(|(index, did)| format!("#{index} {did}")).collect();
+    let steps = op_descriptions.iter().map(|(index, description)| format!("#{index} {description}")).collect();
     let evidence =
         Evidence { anomaly: name.to_owned(), steps, operations, culprit, key: key.as_key(), ..Evidence::default() };
     Finding::new(Box::new(anomaly), evidence)
@@ -173,7 +197,7 @@ fn finding(name: &str, anomaly: ReplicaAnomaly, described: &[(u64, String)], key
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::drawing::{anomalies, draw};
+    use crate::history::notation::{anomalies, parse_history};
 
     const WRITES: &str = "1 invoke write 1\n1 ok write 1\n1 invoke write 2\n1 ok write 2\n2 invoke read\n2 ok read 1\n";
 
@@ -182,10 +206,11 @@ mod tests {
     }
 
     #[test]
-    fn what_may_end_by_itself_is_not_lost() {
-        let gone = draw("1 invoke write 1\n1 ok write 1\n2 invoke read\n2 ok read nil");
-        let anomaly = |ephemeral| match (Eventual { settled_from: 2, ephemeral, ..Eventual::default() }).check(&gone) {
-            Verdict::Invalid(all) => all[0].anomaly.clone(),
+    fn an_ephemeral_value_may_disappear() {
+        let history = parse_history("1 invoke write 1\n1 ok write 1\n2 invoke read\n2 ok read nil");
+        let anomaly = |ephemeral| match (Eventual { settled_from: 2, ephemeral, ..Eventual::default() }).check(&history)
+        {
+            Verdict::Invalid(evidence) => evidence[0].anomaly.clone(),
             other => format!("{other:?}"),
         };
         assert_eq!(anomaly(false), "lost");
@@ -193,7 +218,7 @@ mod tests {
     }
 
     #[test]
-    fn all_nodes_agree_after_the_quiet_period_on_something_written() {
+    fn all_nodes_agree_on_a_written_value_after_the_quiet_period() {
         assert_eq!(check(&format!("{WRITES}2@a invoke read\n2@a ok read 2\n3@b invoke read\n3@b ok read 2")), "valid");
         assert_eq!(
             check(&format!("{WRITES}2@a invoke read\n2@a ok read 2\n3@b invoke read\n3@b ok read 1")),
@@ -204,23 +229,23 @@ mod tests {
     }
 
     #[test]
-    fn what_was_acknowledged_is_lost_only_to_a_deletion_that_may_have_seen_it() {
+    fn only_a_delete_that_may_have_seen_a_write_can_remove_it() {
         let eventual = Eventual { settled_from: 4, ..Eventual::default() };
-        let end = "3@c invoke read\n3@c ok read nil";
-        let after = |lines: &str| anomalies(&eventual, &format!("{lines}\n{end}"));
+        let final_read = "3@c invoke read\n3@c ok read nil";
+        let check_after = |lines: &str| anomalies(&eventual, &format!("{lines}\n{final_read}"));
         let (write, delete) = ("1@a invoke write 1\n1@a ok write 1", "2@b invoke delete\n2@b ok delete");
-        assert_eq!(after(&format!("{write}\n{delete}")), "valid");
-        assert_eq!(after(&format!("{delete}\n{write}")), "lost");
-        assert_eq!(after("1@a invoke write 1\n1@a info write 1\n2@b invoke read\n2@b ok read nil"), "valid");
-        assert_eq!(after("1@a invoke write 1\n1@a ok write 1\n2@b invoke read\n2@b ok read 1"), "lost");
+        assert_eq!(check_after(&format!("{write}\n{delete}")), "valid");
+        assert_eq!(check_after(&format!("{delete}\n{write}")), "lost");
+        assert_eq!(check_after("1@a invoke write 1\n1@a info write 1\n2@b invoke read\n2@b ok read nil"), "valid");
+        assert_eq!(check_after("1@a invoke write 1\n1@a ok write 1\n2@b invoke read\n2@b ok read 1"), "lost");
     }
 
     #[test]
-    fn what_a_node_replaced_does_not_come_back_and_what_another_node_wrote_may_win() {
+    fn an_overwrite_must_win_only_on_the_same_node() {
         let eventual = Eventual { settled_from: 4, ..Eventual::default() };
         let check = |second: &str| {
-            let end = "3@c invoke read\n3@c ok read 1";
-            anomalies(&eventual, &format!("1@a invoke write 1\n1@a ok write 1\n{second}\n{end}"))
+            let final_read = "3@c invoke read\n3@c ok read 1";
+            anomalies(&eventual, &format!("1@a invoke write 1\n1@a ok write 1\n{second}\n{final_read}"))
         };
         assert_eq!(check("2@a invoke write 2\n2@a ok write 2"), "overwritten");
         assert_eq!(check("2@a invoke delete\n2@a ok delete"), "overwritten");
@@ -229,25 +254,27 @@ mod tests {
     }
 
     #[test]
-    fn a_copy_may_be_old_but_shows_only_what_was_written_and_refuses_only_what_is_so() {
+    fn allows_stale_reads_but_rejects_unwritten_values_and_bogus_refusals() {
         let eventual = Eventual { settled_from: 6, ..Eventual::default() };
-        let end = "3@c invoke read\n3@c ok read 1";
-        let with = |invoked: &str, answer: &str| {
+        let final_read = "3@c invoke read\n3@c ok read 1";
+        let check_with = |request: &str, response: &str| {
             let write = "1@a invoke write 1\n1@a ok write 1";
             anomalies(
                 &eventual,
-                &format!("{write}\n2@b invoke {invoked}\n2@b ok {answer}\n4@b invoke read\n4@b ok read nil\n{end}"),
+                &format!(
+                    "{write}\n2@b invoke {request}\n2@b ok {response}\n4@b invoke read\n4@b ok read nil\n{final_read}"
+                ),
             )
         };
-        assert_eq!(with("read", "read nil"), "valid");
-        assert_eq!(with("read", "read 7"), "thin-air-read");
-        assert_eq!(with("claim 2", "claim {refused 1}"), "valid");
-        assert_eq!(with("claim 2", "claim {refused 7}"), "thin-air-read");
-        assert_eq!(with("claim 2", "claim {refused nil}"), "bogus-refusal");
+        assert_eq!(check_with("read", "read nil"), "valid");
+        assert_eq!(check_with("read", "read 7"), "thin-air-read");
+        assert_eq!(check_with("claim 2", "claim {refused 1}"), "valid");
+        assert_eq!(check_with("claim 2", "claim {refused 7}"), "thin-air-read");
+        assert_eq!(check_with("claim 2", "claim {refused nil}"), "bogus-refusal");
     }
 
     #[test]
-    fn a_read_is_judged_by_what_can_have_happened_before_it() {
+    fn a_read_is_checked_only_against_writes_that_may_precede_it() {
         let eventual = Eventual { settled_from: 2, ..Eventual::default() };
         let check = |lines: &str| anomalies(&eventual, &format!("1@a invoke write 1\n1@a ok write 1\n{lines}"));
         let read = "3@c invoke read\n3@c ok read 1\n";
@@ -256,14 +283,14 @@ mod tests {
             "valid",
             "the value was overwritten later"
         );
-        let meanwhile = "3@c invoke read\n2@a invoke write 2\n2@a ok write 2\n3@c ok read 1";
-        assert_eq!(check(meanwhile), "valid", "the value was overwritten concurrently");
+        let concurrent_write = "3@c invoke read\n2@a invoke write 2\n2@a ok write 2\n3@c ok read 1";
+        assert_eq!(check(concurrent_write), "valid", "the value was overwritten concurrently");
         assert_eq!(check("3@c invoke read\n3@c ok read 2\n2@a invoke write 2\n2@a ok write 2"), "thin-air-read");
     }
 
     #[test]
-    fn the_time_to_converge_ends_with_the_last_old_answer() {
-        let history = draw(&format!("{WRITES}2@a invoke read\n2@a ok read 2"));
+    fn convergence_time_ends_at_the_last_stale_read() {
+        let history = parse_history(&format!("{WRITES}2@a invoke read\n2@a ok read 2"));
         let checker = Eventual { settled_from: 6, ..Eventual::default() };
         assert_eq!(checker.converged_after(&history, Duration::from_millis(3)), Some(Duration::from_millis(2)));
     }

@@ -36,18 +36,18 @@ pub struct Ladder {
 /// Judges a history of registers that begin empty by every model of the ladder. `limits` bound each rung; the search for a
 /// sequential order, which is hopeless more often, also keeps the bytes and states that are usual there.
 pub fn ladder(history: &History, limits: &Limits) -> Ladder {
-    Ladder::of(history, &Value::Nil, limits)
+    Ladder::from_history(history, &Value::Nil, limits)
 }
 
 impl Ladder {
     /// Judges a history of registers that begin with `initial`, as [`ladder`] does.
-    pub fn of(history: &History, initial: &Value, limits: &Limits) -> Ladder {
-        let rung = |checker: &dyn Checker| Rung {
+    pub fn from_history(history: &History, initial: &Value, limits: &Limits) -> Ladder {
+        let run_checker = |checker: &dyn Checker| Rung {
             model: checker.name().to_owned(),
             verdict: checker.check(history),
             follows_from: None,
         };
-        let linearizable = rung(&Linearizable::new(RegisterSpec::new(initial.clone())).limits(*limits));
+        let linearizable = run_checker(&Linearizable::new(RegisterSpec::new(initial.clone())).limits(*limits));
         let sessions = Guarantee::ALL.map(|guarantee| Session {
             initial: initial.clone(),
             limits: *limits,
@@ -55,26 +55,27 @@ impl Ladder {
         });
         let causal = Convergence { initial: initial.clone(), limits: *limits };
         if matches!(linearizable.verdict, Verdict::Valid { .. }) {
-            let below = ["sequential", causal.name()].into_iter().chain(sessions.iter().map(Checker::name));
-            let below: Vec<Rung> = below.map(|model| follows(model, &linearizable)).collect();
-            return Ladder { rungs: std::iter::once(linearizable).chain(below).collect() };
+            let weaker = ["sequential", causal.name()].into_iter().chain(sessions.iter().map(Checker::name));
+            let weaker: Vec<Rung> = weaker.map(|model| implied_rung(model, &linearizable)).collect();
+            return Ladder { rungs: std::iter::once(linearizable).chain(weaker).collect() };
         }
-        let mut sessions: Vec<Rung> = sessions.iter().map(|session| rung(session)).collect();
-        let broken = sessions.iter().find(|session| session.verdict.is_invalid());
-        let mut causal = broken.map_or_else(|| rung(&causal), |session| follows("causal", session));
+        let mut sessions: Vec<Rung> = sessions.iter().map(|session| run_checker(session)).collect();
+        let violated_session = sessions.iter().find(|session| session.verdict.is_invalid());
+        let mut causal =
+            violated_session.map_or_else(|| run_checker(&causal), |session| implied_rung("causal", session));
         let sequential = if causal.verdict.is_invalid() {
-            follows("sequential", &causal)
+            implied_rung("sequential", &causal)
         } else {
-            rung(&sequential(initial, limits))
+            run_checker(&sequential_checker(initial, limits))
         };
         let linearizable = if sequential.verdict.is_invalid() && !linearizable.verdict.is_invalid() {
-            follows("linearizable", &sequential)
+            implied_rung("linearizable", &sequential)
         } else {
             linearizable
         };
-        prove(&mut causal, &sequential);
+        propagate_valid(&mut causal, &sequential);
         for session in &mut sessions {
-            prove(session, &causal);
+            propagate_valid(session, &causal);
         }
         Ladder { rungs: [linearizable, sequential, causal].into_iter().chain(sessions).collect() }
     }
@@ -86,46 +87,46 @@ impl Ladder {
 
     /// The rungs above the strongest proven that were not decided.
     pub fn unknown(&self) -> Vec<&str> {
-        let above = self.rungs.iter().take_while(|rung| rung.verdict != Verdict::VALID);
-        above.filter(|rung| !rung.verdict.is_invalid()).map(|rung| &*rung.model).collect()
+        let stronger = self.rungs.iter().take_while(|rung| rung.verdict != Verdict::VALID);
+        stronger.filter(|rung| !rung.verdict.is_invalid()).map(|rung| &*rung.model).collect()
     }
 }
 
-fn sequential(initial: &Value, limits: &Limits) -> Sequential {
-    let usual = Sequential::default().limits;
-    let (states, bytes) = (limits.states.min(usual.states), limits.bytes.min(usual.bytes));
+fn sequential_checker(initial: &Value, limits: &Limits) -> Sequential {
+    let default_limits = Sequential::default().limits;
+    let (states, bytes) = (limits.states.min(default_limits.states), limits.bytes.min(default_limits.bytes));
     Sequential { initial: initial.clone(), limits: Limits { states, bytes, ..*limits } }
 }
 
 /// A rung that another one decides.
-fn follows(model: &str, from: &Rung) -> Rung {
-    let origin = from.follows_from.clone().unwrap_or_else(|| from.model.clone());
-    Rung { model: model.to_owned(), verdict: from.verdict.clone(), follows_from: Some(origin) }
+fn implied_rung(model: &str, source: &Rung) -> Rung {
+    let origin = source.follows_from.clone().unwrap_or_else(|| source.model.clone());
+    Rung { model: model.to_owned(), verdict: source.verdict.clone(), follows_from: Some(origin) }
 }
 
 /// What was not decided below a rung that holds, holds too.
-fn prove(rung: &mut Rung, above: &Rung) {
-    if above.verdict == Verdict::VALID && matches!(rung.verdict, Verdict::Unknown(_)) {
-        *rung = follows(&rung.model, above);
+fn propagate_valid(rung: &mut Rung, stronger: &Rung) {
+    if stronger.verdict == Verdict::VALID && matches!(rung.verdict, Verdict::Unknown(_)) {
+        *rung = implied_rung(&rung.model, stronger);
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::drawing::{draw, registers};
+    use crate::history::notation::{expand_register_ops, parse_history};
     use crate::history::random;
 
-    fn climbed(operations: &str, limits: &Limits) -> Ladder {
-        ladder(&draw(&registers(operations)), limits)
+    fn check_ladder(operations: &str, limits: &Limits) -> Ladder {
+        ladder(&parse_history(&expand_register_ops(operations)), limits)
     }
 
     fn strongest(operations: &str) -> Option<String> {
-        climbed(operations, &Limits::default()).strongest().map(str::to_owned)
+        check_ladder(operations, &Limits::default()).strongest().map(str::to_owned)
     }
 
     #[test]
-    fn each_rung_has_a_history_that_stands_on_it() {
+    fn reports_the_strongest_satisfied_model() {
         assert_eq!(strongest("1wx1 2rx1").as_deref(), Some("linearizable"));
         assert_eq!(strongest("1wx1 2rx0").as_deref(), Some("sequential"));
         // each process sees its own write first: causal, but no total order
@@ -136,7 +137,7 @@ mod tests {
     }
 
     #[test]
-    fn created_registers_stand_on_every_rung() {
+    fn reports_the_strongest_model_for_histories_with_creates() {
         assert_eq!(strongest("1cx1 1wx2 2rx1").as_deref(), Some("sequential"));
         assert_eq!(strongest("1cx1 1cy1 1wx2 2wy2 1ry1 2rx1").as_deref(), Some("causal"));
         assert_eq!(strongest("1cx1 1rx1 2rx1 2wy2 3ry2 3rx0").as_deref(), Some("read-your-writes"));
@@ -144,19 +145,19 @@ mod tests {
     }
 
     #[test]
-    fn an_undecided_rung_is_told_with_the_strongest_one_proven() {
-        let bounded = Limits { states: 1, ..Limits::default() };
-        let ladder = climbed("1wx1 2wy2 1ry0 2rx0", &bounded);
+    fn reports_undecided_models_above_the_strongest() {
+        let tight_limits = Limits { states: 1, ..Limits::default() };
+        let ladder = check_ladder("1wx1 2wy2 1ry0 2rx0", &tight_limits);
         assert_eq!((ladder.strongest(), ladder.unknown()), (Some("causal"), vec!["sequential"]));
     }
 
     #[test]
-    fn a_proof_carries_down_to_what_could_not_be_decided() {
+    fn a_valid_verdict_propagates_to_weaker_undecided_models() {
         // equal values: causal and session checks can't tell them apart
-        let ladder = climbed("1wx1 2wx1 1rx1", &Limits::default());
+        let ladder = check_ladder("1wx1 2wx1 1rx1", &Limits::default());
         assert!(ladder.rungs.iter().all(|rung| rung.verdict == Verdict::VALID), "{ladder:?}");
         assert_eq!(ladder.rungs[2].follows_from.as_deref(), Some("linearizable"));
-        let ladder = climbed("1wx1 2wx1 3wx2 1rx1", &Limits::default());
+        let ladder = check_ladder("1wx1 2wx1 3wx2 1rx1", &Limits::default());
         assert_eq!(
             (ladder.strongest(), ladder.rungs[6].follows_from.as_deref()),
             (Some("sequential"), Some("sequential"))
@@ -164,26 +165,32 @@ mod tests {
     }
 
     #[test]
-    fn no_rung_holds_above_a_broken_one() {
-        let mut broken = [0_u64; 7];
-        for seed in 0..random::histories() {
-            let history = random::registers(seed);
+    fn a_violation_implies_violations_of_all_stronger_models() {
+        let mut violations = [0_u64; 7];
+        for seed in 0..random::history_count() {
+            let history = random::register_history(seed);
             let sessions = Guarantee::ALL.map(Session::new);
             let (linearizable, sequential, causal) =
                 (Linearizable::new(RegisterSpec::new(Value::Nil)), Sequential::default(), Convergence::default());
             let mut checkers: Vec<&dyn Checker> = vec![&linearizable, &sequential, &causal];
             checkers.extend(sessions.iter().map(|session| session as &dyn Checker));
-            let alone: Vec<bool> = checkers.iter().map(|checker| checker.check(&history).is_invalid()).collect();
-            assert!(alone[0] || !alone[1], "seed {seed}: linearizable, not sequential");
-            assert!(alone[1] || !alone[2], "seed {seed}: sequential, not causal");
-            assert!(alone[2] || alone[3..].iter().all(|broken| !broken), "seed {seed}: causal, {alone:?}");
+            let standalone_invalid: Vec<bool> =
+                checkers.iter().map(|checker| checker.check(&history).is_invalid()).collect();
+            assert!(standalone_invalid[0] || !standalone_invalid[1], "seed {seed}: linearizable, not sequential");
+            assert!(standalone_invalid[1] || !standalone_invalid[2], "seed {seed}: sequential, not causal");
+            assert!(
+                standalone_invalid[2] || standalone_invalid[3..].iter().all(|violations| !violations),
+                "seed {seed}: causal, {standalone_invalid:?}"
+            );
             let ladder = ladder(&history, &Limits::default());
-            for (rung, (alone, broken)) in ladder.rungs.iter().zip(alone.into_iter().zip(&mut broken)) {
-                assert_eq!(rung.verdict.is_invalid(), alone, "seed {seed}: {}", rung.model);
-                *broken += u64::from(alone);
+            for (rung, (standalone_invalid, violations)) in
+                ladder.rungs.iter().zip(standalone_invalid.into_iter().zip(&mut violations))
+            {
+                assert_eq!(rung.verdict.is_invalid(), standalone_invalid, "seed {seed}: {}", rung.model);
+                *violations += u64::from(standalone_invalid);
             }
         }
-        println!("violations per model: {broken:?}");
-        assert!(broken.windows(2).take(2).all(|two| two[0] >= two[1]));
+        println!("violations per model: {violations:?}");
+        assert!(violations.windows(2).take(2).all(|pair| pair[0] >= pair[1]));
     }
 }

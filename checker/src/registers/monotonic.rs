@@ -20,7 +20,7 @@ pub struct Monotonic {
 }
 
 /// An answered read.
-struct Shown {
+struct CompletedRead {
     invoked_at: usize,
     completed_at: usize,
     index: u64,
@@ -29,39 +29,44 @@ struct Shown {
 
 impl Monotonic {
     /// Where in the history faults stop `node`: those that are noted of it, and of no node those that tell its name.
-    pub(crate) fn stops(&self, history: &History, node: &str) -> Vec<usize> {
-        let stops = |event: &Event| {
+    pub(crate) fn stop_positions(&self, history: &History, node: &str) -> Vec<usize> {
+        let stops_node = |event: &Event| {
             let text = event.value.as_text().unwrap_or_default();
             let mut names = text.split(|c: char| !c.is_alphanumeric() && c != '-');
             matches!(event.process, Actor::Other(_))
                 && self.forgetful.contains(&event.f.as_ref())
                 && event.node.as_deref().map_or_else(|| names.any(|name| name == node), |stopped| stopped == node)
         };
-        history.events.iter().enumerate().filter(|(_, event)| stops(event)).map(|(at, _)| at).collect()
+        history.events.iter().enumerate().filter(|(_, event)| stops_node(event)).map(|(position, _)| position).collect()
     }
 
     /// The same of every node that was asked something.
-    pub(crate) fn all_stops<'h>(&self, history: &History, asked: &[Operation<'h>]) -> BTreeMap<&'h str, Vec<usize>> {
-        let nodes: BTreeSet<&str> = asked.iter().filter_map(|operation| operation.invocation.node.as_deref()).collect();
-        nodes.into_iter().map(|node| (node, self.stops(history, node))).collect()
+    pub(crate) fn stop_positions_by_node<'h>(
+        &self,
+        history: &History,
+        operations: &[Operation<'h>],
+    ) -> BTreeMap<&'h str, Vec<usize>> {
+        let nodes: BTreeSet<&str> =
+            operations.iter().filter_map(|operation| operation.invocation.node.as_deref()).collect();
+        nodes.into_iter().map(|node| (node, self.stop_positions(history, node))).collect()
     }
 }
 
 /// The answered reads of each key at each node, in the order of their answers.
-fn answers<'h>(operations: &[Operation<'h>]) -> BTreeMap<(&'h Arc<str>, &'h Value), Vec<Shown>> {
-    let mut answers: BTreeMap<_, Vec<Shown>> = BTreeMap::new();
+fn group_reads<'h>(operations: &[Operation<'h>]) -> BTreeMap<(&'h Arc<str>, &'h Value), Vec<CompletedRead>> {
+    let mut groups: BTreeMap<_, Vec<CompletedRead>> = BTreeMap::new();
     for read in operations.iter().filter(|operation| operation.f() == "read") {
         if let (Outcome::Ok(Value::Int(value)), Some(node), Some(completed_at)) =
             (read.outcome(), &read.invocation.node, read.completed_at)
         {
-            let shown = Shown { invoked_at: read.invoked_at, completed_at, index: read.index(), value: *value };
-            answers.entry((node, &read.invocation.key)).or_default().push(shown);
+            let entry = CompletedRead { invoked_at: read.invoked_at, completed_at, index: read.index(), value: *value };
+            groups.entry((node, &read.invocation.key)).or_default().push(entry);
         }
     }
-    for shown in answers.values_mut() {
-        crate::sort::by_key(shown, |shown| shown.completed_at);
+    for entry in groups.values_mut() {
+        crate::sort::by_key(entry, |entry| entry.completed_at);
     }
-    answers
+    groups
 }
 
 impl Checker for Monotonic {
@@ -78,48 +83,51 @@ impl Checker for Monotonic {
             Ok(operations) => operations,
             Err(unpaired) => return unpaired.into(),
         };
-        let (mut all, mut compared) = (Vec::new(), false);
-        for ((node, key), shown) in answers(&operations) {
-            let stops = self.stops(history, node);
+        let (mut violations, mut any_compared) = (Vec::new(), false);
+        for ((node, key), reads) in group_reads(&operations) {
+            let stops = self.stop_positions(history, node);
             // An answer may be on its way when its node stops, so an earlier read is forgotten from its invocation on.
-            let life_at = |position: usize| stops.partition_point(|&at| at < position);
+            let life_at = |position: usize| stops.partition_point(|&stop| stop < position);
             // For each period between two stops: the completion of each read, and the highest read up to that point.
-            let mut maxima_by_life: BTreeMap<usize, Vec<(usize, &Shown)>> = BTreeMap::new();
-            for read in &shown {
+            let mut maxima_by_life: BTreeMap<usize, Vec<(usize, &CompletedRead)>> = BTreeMap::new();
+            for read in &reads {
                 let maxima = maxima_by_life.entry(life_at(read.invoked_at)).or_default();
                 let higher = maxima.last().map(|(_, highest)| *highest).filter(|highest| highest.value > read.value);
                 maxima.push((read.completed_at, higher.unwrap_or(read)));
             }
-            for read in &shown {
+            for read in &reads {
                 let maxima = maxima_by_life.get(&life_at(read.completed_at)).map_or(&[][..], Vec::as_slice);
                 let completed_before = maxima.partition_point(|(completed_at, _)| *completed_at < read.invoked_at);
                 let Some((_, highest)) = maxima[..completed_before].last() else { continue };
-                compared = true;
+                any_compared = true;
                 if read.value < highest.value {
-                    all.push(finding(highest, read, node, key));
+                    violations.push(build_finding(highest, read, node, key));
                 }
             }
         }
-        match (all.is_empty(), compared) {
-            (false, _) => Verdict::Invalid(record(all, findings)),
+        match (violations.is_empty(), any_compared) {
+            (false, _) => Verdict::Invalid(record(violations, findings)),
             (true, false) => Verdict::vacuous("no key was read twice from the same node without a restart in between"),
             (true, true) => Verdict::VALID,
         }
     }
 }
 
-fn finding(before: &Shown, read: &Shown, node: &str, key: &Value) -> Finding {
-    let (highest, first, seen, second) = (before.value, before.index, read.value, read.index);
+fn build_finding(earlier: &CompletedRead, read: &CompletedRead, node: &str, key: &Value) -> Finding {
+    let (highest, earlier_index, value, read_index) = (earlier.value, earlier.index, read.value, read.index);
     let evidence = Evidence {
         anomaly: "went-back".to_owned(),
-        operations: vec![first, second],
-        culprit: Some(second),
+        operations: vec![earlier_index, read_index],
+        culprit: Some(read_index),
         legal: vec![format!("{highest} or more")],
         key: key.as_key(),
         ..Evidence::default()
     };
     Finding::new(
-        Box::new(CounterAnomaly::WentBack { node: node.to_owned(), reads: [(first, highest), (second, seen)] }),
+        Box::new(CounterAnomaly::WentBack {
+            node: node.to_owned(),
+            reads: [(earlier_index, highest), (read_index, value)],
+        }),
         evidence,
     )
 }
@@ -127,22 +135,22 @@ fn finding(before: &Shown, read: &Shown, node: &str, key: &Value) -> Finding {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::drawing::anomalies;
+    use crate::history::notation::anomalies;
 
     fn check(lines: &str) -> String {
         anomalies(&Monotonic { forgetful: &["crash"] }, lines)
     }
 
     #[test]
-    fn a_value_may_stay_and_grow_but_not_go_back_at_one_node() {
-        let shown = "1@a invoke read x=nil\n1@a ok read x=2\n2@a invoke read x=nil\n2@a ok read x=";
-        assert_eq!(check(&format!("{shown}2")), "valid");
-        assert_eq!(check(&format!("{shown}3")), "valid");
-        assert_eq!(check(&format!("{shown}1")), "went-back");
+    fn a_value_must_not_decrease_on_one_node() {
+        let two_reads = "1@a invoke read x=nil\n1@a ok read x=2\n2@a invoke read x=nil\n2@a ok read x=";
+        assert_eq!(check(&format!("{two_reads}2")), "valid");
+        assert_eq!(check(&format!("{two_reads}3")), "valid");
+        assert_eq!(check(&format!("{two_reads}1")), "went-back");
     }
 
     #[test]
-    fn nodes_keys_and_overlapping_reads_have_no_order() {
+    fn does_not_compare_across_nodes_keys_or_concurrent_reads() {
         let first = "1@a invoke read x=nil\n1@a ok read x=2\n";
         assert_eq!(check(&format!("{first}2@b invoke read x=nil\n2@b ok read x=1")), "vacuous");
         assert_eq!(check(&format!("{first}2@a invoke read y=nil\n2@a ok read y=1")), "vacuous");
@@ -151,18 +159,18 @@ mod tests {
     }
 
     #[test]
-    fn a_crash_of_the_node_itself_is_forgiven_and_another_ones_is_not() {
-        let story = |fault: &str| {
+    fn only_a_crash_of_the_same_node_excuses_a_decrease() {
+        let history_with_fault = |fault: &str| {
             format!("1@a invoke read x=nil\n1@a ok read x=2\n~ info {fault}\n1@a invoke read x=nil\n1@a ok read x=1")
         };
-        assert_eq!(check(&story("crash 0:a")), "vacuous");
-        assert_eq!(check(&story("crash 0:b")), "went-back");
-        assert_eq!(check(&story("partition 0:a")), "went-back");
-        let of_another =
+        assert_eq!(check(&history_with_fault("crash 0:a")), "vacuous");
+        assert_eq!(check(&history_with_fault("crash 0:b")), "went-back");
+        assert_eq!(check(&history_with_fault("partition 0:a")), "went-back");
+        let other_node_crash =
             "1@a invoke read x=nil\n1@a ok read x=2\n~@b info crash 0:a\n1@a invoke read x=nil\n1@a ok read x=1";
-        assert_eq!(check(of_another), "went-back", "a record about b may reveal a");
-        let on_its_way =
+        assert_eq!(check(other_node_crash), "went-back", "a record about b may reveal a");
+        let crash_during_read =
             "1@a invoke read x=nil\n~ info crash 0:a\n1@a ok read x=2\n1@a invoke read x=nil\n1@a ok read x=1";
-        assert_eq!(check(on_its_way), "vacuous");
+        assert_eq!(check(crash_during_read), "vacuous");
     }
 }

@@ -8,17 +8,17 @@ use crate::limits::{Budget, Limits};
 use crate::linearizable::Linearizable;
 use crate::models::RegisterSpec;
 use crate::registers::access::{self, Access};
-use crate::registers::one_order;
-use crate::registers::past::{Order, Stop, evidence, traced, within};
+use crate::registers::past::{CausalOrder, CheckError, decode_with_sources, decode_within_budget, pattern_evidence};
+use crate::registers::total_order;
 use crate::{Cause, Checker, Evidence, History, Value, Verdict};
 
 /// Evidence is reduced by removing operations only for histories up to this size.
-const REDUCED: usize = 60;
+const MAX_ACCESSES_TO_SHRINK: usize = 60;
 /// States that all of that together may explore: the same on every machine.
-const REDUCING: u64 = 100_000;
+const MAX_SHRINK_STATES: u64 = 100_000;
 
 /// Shorter histories are searched through at once.
-const LONG: usize = 1_000;
+const LONG_HISTORY_THRESHOLD: usize = 1_000;
 
 /// The checker, for registers of any number of keys, judged together.
 #[derive(Clone, Debug)]
@@ -38,23 +38,23 @@ impl Default for Sequential {
 /// How far each process came, then the number of the value that each key holds.
 type State = Box<[u32]>;
 
-enum Found {
-    Order,
+enum SearchResult {
+    OrderFound,
     /// The operations at which the furthest attempt is stuck.
-    None(Vec<u64>),
-    Bound(Cause),
+    NoOrder(Vec<u64>),
+    LimitReached(Cause),
 }
 
 /// An access with its key and what it writes as numbers.
-struct Numbered<'a, 'h> {
+struct InternedAccess<'a, 'h> {
     access: &'a Access<'h>,
     key: usize,
-    wrote: Option<u32>,
+    written_id: Option<u32>,
 }
 
 struct Search<'a, 'h> {
-    processes: Vec<Vec<Numbered<'a, 'h>>>,
-    keys: usize,
+    processes: Vec<Vec<InternedAccess<'a, 'h>>>,
+    key_count: usize,
     /// By number; the initial value is the first.
     values: Vec<&'a Value>,
 }
@@ -62,34 +62,37 @@ struct Search<'a, 'h> {
 impl<'a, 'h> Search<'a, 'h> {
     fn new(accesses: &'a [Access<'h>], initial: &'a Value) -> Search<'a, 'h> {
         let mut keys: BTreeMap<&Value, usize> = BTreeMap::new();
-        let (mut values, mut numbers) = (vec![initial], BTreeMap::from([(initial, 0)]));
-        let mut processes: BTreeMap<usize, Vec<Numbered<'_, '_>>> = BTreeMap::new();
+        let (mut values, mut value_ids) = (vec![initial], BTreeMap::from([(initial, 0)]));
+        let mut processes: BTreeMap<usize, Vec<InternedAccess<'_, '_>>> = BTreeMap::new();
         for access in accesses {
-            let next = keys.len();
-            let key = *keys.entry(access.key).or_insert(next);
-            let wrote = access.wrote().map(|value| {
-                *numbers.entry(value).or_insert_with(|| {
+            let next_id = keys.len();
+            let key = *keys.entry(access.key).or_insert(next_id);
+            let written_id = access.written_value().map(|value| {
+                *value_ids.entry(value).or_insert_with(|| {
                     values.push(value);
                     u32::try_from(values.len() - 1).expect("values are counted in 32 bits")
                 })
             });
-            processes.entry(access.incarnation).or_default().push(Numbered { access, key, wrote });
+            processes.entry(access.incarnation).or_default().push(InternedAccess { access, key, written_id });
         }
-        Search { processes: processes.into_values().collect(), keys: keys.len(), values }
+        Search { processes: processes.into_values().collect(), key_count: keys.len(), values }
     }
 
-    fn next(&self, state: &State, process: usize) -> Option<&Numbered<'a, 'h>> {
+    fn next_access(&self, state: &State, process: usize) -> Option<&InternedAccess<'a, 'h>> {
         self.processes[process].get(state[process] as usize)
     }
 
-    fn fits(&self, state: &State, next: &Numbered<'_, '_>) -> bool {
-        next.access.fits(self.values[state[self.processes.len() + next.key] as usize])
+    fn is_legal(&self, state: &State, next: &InternedAccess<'_, '_>) -> bool {
+        next.access.is_legal_in(self.values[state[self.processes.len() + next.key] as usize])
     }
 
     /// Takes every read that the state explains: it changes nothing, so that later is never better.
-    fn take_reads(&self, state: &mut State) {
+    fn apply_reads(&self, state: &mut State) {
         for process in 0..self.processes.len() {
-            while self.next(state, process).is_some_and(|next| next.wrote.is_none() && self.fits(state, next)) {
+            while self
+                .next_access(state, process)
+                .is_some_and(|next| next.written_id.is_none() && self.is_legal(state, next))
+            {
                 state[process] += 1;
             }
         }
@@ -98,62 +101,65 @@ impl<'a, 'h> Search<'a, 'h> {
     /// The states after one more operation, that of the earliest invocation last: a history that is almost
     /// linearizable is explained almost in the order of its events.
     fn successors(&self, state: &State) -> Vec<State> {
-        let mut all = Vec::new();
+        let mut candidates = Vec::new();
         for process in 0..self.processes.len() {
-            let Some(one) = self.next(state, process) else { continue };
+            let Some(entry) = self.next_access(state, process) else { continue };
             let mut next = state.clone();
             next[process] += 1;
-            if one.access.pending() {
-                all.push((one.access.index, next.clone()));
+            if entry.access.is_pending() {
+                candidates.push((entry.access.index, next.clone()));
             }
-            if let (true, Some(wrote)) = (self.fits(state, one), one.wrote) {
-                next[self.processes.len() + one.key] = wrote;
-                all.push((one.access.index, next));
+            if let (true, Some(written_id)) = (self.is_legal(state, entry), entry.written_id) {
+                next[self.processes.len() + entry.key] = written_id;
+                candidates.push((entry.access.index, next));
             }
         }
-        crate::sort::by_key(&mut all, |(index, _)| std::cmp::Reverse(*index));
-        all.into_iter().map(|(_, state)| state).collect()
+        crate::sort::by_key(&mut candidates, |(index, _)| std::cmp::Reverse(*index));
+        candidates.into_iter().map(|(_, state)| state).collect()
     }
 
     /// Whether every process is done; what is pending need never take effect.
     fn is_done(&self, state: &State) -> bool {
-        self.processes.iter().zip(state).all(|(own, &at)| own[at as usize..].iter().all(|one| one.access.pending()))
+        self.processes.iter().zip(state).all(|(process_accesses, &progress)| {
+            process_accesses[progress as usize..].iter().all(|entry| entry.access.is_pending())
+        })
     }
 
     /// Searches; what it explored is added to `explored`.
-    fn run(&self, budget: &Budget, explored: &mut u64) -> Found {
-        let mut open = vec![vec![0; self.processes.len() + self.keys].into_boxed_slice()];
-        let (mut seen, mut furthest, mut stuck) = (BTreeSet::new(), 0, Vec::new());
-        while let Some(mut state) = open.pop() {
-            self.take_reads(&mut state);
-            if seen.contains(&state) {
+    fn run(&self, budget: &Budget, explored: &mut u64) -> SearchResult {
+        let mut stack = vec![vec![0; self.processes.len() + self.key_count].into_boxed_slice()];
+        let (mut visited, mut furthest, mut blocked_ops) = (BTreeSet::new(), 0, Vec::new());
+        while let Some(mut state) = stack.pop() {
+            self.apply_reads(&mut state);
+            if visited.contains(&state) {
                 continue;
             }
             if self.is_done(&state) {
-                return Found::Order;
+                return SearchResult::OrderFound;
             }
-            if let Some(cause) = self.bound(budget, *explored, seen.len() + open.len()) {
-                return Found::Bound(cause);
+            if let Some(cause) = self.exceeded_limit(budget, *explored, visited.len() + stack.len()) {
+                return SearchResult::LimitReached(cause);
             }
-            let done = state[..self.processes.len()].iter().sum::<u32>() + 1;
-            if done > furthest {
-                furthest = done;
-                let waiting = (0..self.processes.len()).filter_map(|process| self.next(&state, process));
-                stuck = waiting.map(|one| one.access.index).collect();
+            let depth = state[..self.processes.len()].iter().sum::<u32>() + 1;
+            if depth > furthest {
+                furthest = depth;
+                let waiting = (0..self.processes.len()).filter_map(|process| self.next_access(&state, process));
+                blocked_ops = waiting.map(|entry| entry.access.index).collect();
             }
-            open.extend(self.successors(&state));
-            seen.insert(state);
+            stack.extend(self.successors(&state));
+            visited.insert(state);
             *explored += 1;
         }
-        Found::None(stuck)
+        SearchResult::NoOrder(blocked_ops)
     }
 
-    /// The bound that the next state would pass; `held` states are in memory, and it has two successors a process.
-    fn bound(&self, budget: &Budget, explored: u64, held: usize) -> Option<Cause> {
+    /// The bound that the next state would pass; `stored_states` states are in memory, and it has two successors a
+    /// process.
+    fn exceeded_limit(&self, budget: &Budget, explored: u64, stored_states: usize) -> Option<Cause> {
         // a tree's nodes are at least half full, and a vector of states grows by doubling
-        let numbers = (self.processes.len() + self.keys) * size_of::<u32>();
-        let state_bytes = 3 * size_of::<State>() + numbers + access::ALLOCATION_BYTES;
-        let bytes = (held + 2 * self.processes.len() + 1) * state_bytes;
+        let payload_bytes = (self.processes.len() + self.key_count) * size_of::<u32>();
+        let state_bytes = 3 * size_of::<State>() + payload_bytes + access::ALLOCATION_BYTES;
+        let bytes = (stored_states + 2 * self.processes.len() + 1) * state_bytes;
         let states = budget.limits.states;
         let too_many = (explored >= states).then_some(Cause::States(states));
         too_many.or_else(|| budget.out_of_memory(bytes)).or_else(|| budget.out_of_time())
@@ -162,28 +168,28 @@ impl<'a, 'h> Search<'a, 'h> {
 
 impl Sequential {
     /// Removes what is not needed for the contradiction: an operation may go as long as no read loses its write.
-    fn reduce<'h>(&self, accesses: &[Access<'h>]) -> Vec<Access<'h>> {
-        let limits = Limits { states: self.limits.states.min(REDUCING), time: Duration::MAX, ..self.limits };
+    fn shrink<'h>(&self, accesses: &[Access<'h>]) -> Vec<Access<'h>> {
+        let limits = Limits { states: self.limits.states.min(MAX_SHRINK_STATES), time: Duration::MAX, ..self.limits };
         let (budget, mut explored) = (Budget::start(limits), 0);
-        let mut kept = accesses.to_vec();
-        for at in (0..accesses.len()).rev().filter(|_| accesses.len() <= REDUCED) {
-            let one = &kept[at];
-            let needed = |other: &Access<'_>| {
-                other.index != one.index
-                    && other.key == one.key
+        let mut remaining = accesses.to_vec();
+        for position in (0..accesses.len()).rev().filter(|_| accesses.len() <= MAX_ACCESSES_TO_SHRINK) {
+            let entry = &remaining[position];
+            let observes_entry = |other: &Access<'_>| {
+                other.index != entry.index
+                    && other.key == entry.key
                     && other.observed().is_some()
-                    && other.observed() == one.wrote()
+                    && other.observed() == entry.written_value()
             };
-            if kept.iter().any(needed) {
+            if remaining.iter().any(observes_entry) {
                 continue;
             }
-            let mut fewer = kept.clone();
-            fewer.remove(at);
-            if matches!(Search::new(&fewer, &self.initial).run(&budget, &mut explored), Found::None(_)) {
-                kept = fewer;
+            let mut candidate = remaining.clone();
+            candidate.remove(position);
+            if matches!(Search::new(&candidate, &self.initial).run(&budget, &mut explored), SearchResult::NoOrder(_)) {
+                remaining = candidate;
             }
         }
-        kept
+        remaining
     }
 }
 
@@ -192,30 +198,34 @@ impl Sequential {
     fn check_long(&self, history: &History, budget: &Budget) -> Result<Verdict, Cause> {
         // an order that keeps real time keeps that of each process, and is found in histories of any length
         let specification = RegisterSpec::new(self.initial.clone());
-        let short = Limits { time: self.limits.time / 8, ..self.limits };
-        let in_real_time = Linearizable::new(specification).limits(short).check(history);
-        if matches!(in_real_time, Verdict::Valid { .. }) {
-            return Ok(in_real_time);
+        let quick_limits = Limits { time: self.limits.time / 8, ..self.limits };
+        let linearizable_verdict = Linearizable::new(specification).limits(quick_limits).check(history);
+        if matches!(linearizable_verdict, Verdict::Valid { .. }) {
+            return Ok(linearizable_verdict);
         }
-        let (all, source) = match traced(history, &self.initial, budget) {
+        let (accesses, source) = match decode_with_sources(history, &self.initial, budget) {
             Ok(traced) => traced,
             Err(Verdict::Unknown(cause @ Cause::Undecided(_))) => return Err(cause),
             Err(verdict) => return Ok(verdict),
         };
-        let mut order = Order::new(&all, source);
-        if let Some(cause) = budget.out_of_memory(order.bytes(1)) {
+        let mut order = CausalOrder::new(&accesses, source);
+        if let Some(cause) = budget.out_of_memory(order.memory_bytes(1)) {
             return Ok(Verdict::Unknown(cause));
         }
-        let known = match one_order::dependencies(&mut order, budget) {
-            Ok(known) => known,
-            Err(Stop::Bad((pattern, at))) => return Ok(Verdict::Invalid(vec![evidence(pattern, &at, &all)])),
-            Err(Stop::Unknown(cause)) => return Ok(Verdict::Unknown(cause)),
+        let edges = match total_order::infer_dependencies(&mut order, budget) {
+            Ok(edges) => edges,
+            Err(CheckError::Violation((pattern, at))) => {
+                return Ok(Verdict::Invalid(vec![pattern_evidence(pattern, &at, &accesses)]));
+            }
+            Err(CheckError::Unknown(cause)) => return Ok(Verdict::Unknown(cause)),
         };
-        let explains = |when: &dyn Fn(usize) -> u64| one_order::is_explained(&order, &self.initial, &known, when);
-        let is_explained = explains(&|at| all[at].completed.unwrap_or(all[at].index)) || explains(&|at| all[at].index);
-        let why = "no violation was found, but neither was an order that explains every read; make each process read \
+        let try_order =
+            |time_of: &dyn Fn(usize) -> u64| total_order::greedy_order_is_valid(&order, &self.initial, &edges, time_of);
+        let found_order = try_order(&|at| accesses[at].completion_index.unwrap_or(accesses[at].index))
+            || try_order(&|at| accesses[at].index);
+        let reason = "no violation was found, but neither was an order that explains every read; make each process read \
              more often, or check fewer operations at a time";
-        Ok(if is_explained { Verdict::VALID } else { Verdict::Unknown(Cause::Undecided(why.to_owned())) })
+        Ok(if found_order { Verdict::VALID } else { Verdict::Unknown(Cause::Undecided(reason.to_owned())) })
     }
 }
 
@@ -226,36 +236,37 @@ impl Checker for Sequential {
 
     fn check(&self, history: &History) -> Verdict {
         let budget = Budget::start(self.limits);
-        let accesses = match within(history, &self.initial, &budget) {
+        let accesses = match decode_within_budget(history, &self.initial, &budget) {
             Ok(accesses) => accesses,
             Err(verdict) => return verdict,
         };
-        let long = (accesses.len() > LONG).then(|| self.check_long(history, &budget));
-        let why = match long {
+        let fast_result = (accesses.len() > LONG_HISTORY_THRESHOLD).then(|| self.check_long(history, &budget));
+        let reason = match fast_result {
             Some(Ok(verdict)) => return verdict,
-            Some(Err(why)) => Some(why),
+            Some(Err(reason)) => Some(reason),
             None => None,
         };
         match Search::new(&accesses, &self.initial).run(&budget, &mut 0) {
-            Found::Bound(cause) => Verdict::Unknown(match why {
-                Some(why) => Cause::Undecided(format!(
-                    "{cause}; long histories can normally be checked without a search, but {why}"
+            SearchResult::LimitReached(cause) => Verdict::Unknown(match reason {
+                Some(reason) => Cause::Undecided(format!(
+                    "{cause}; long histories can normally be checked without a search, but {reason}"
                 )),
                 None => cause,
             }),
-            Found::Order if accesses.iter().all(|access| access.observed().is_none()) => {
+            SearchResult::OrderFound if accesses.iter().all(|access| access.observed().is_none()) => {
                 Verdict::vacuous("nothing was read")
             }
-            Found::Order => Verdict::VALID,
-            Found::None(stuck) => {
-                let kept = self.reduce(&accesses);
-                let culprit = kept.iter().map(|access| access.index).find(|index| stuck.contains(index));
+            SearchResult::OrderFound => Verdict::VALID,
+            SearchResult::NoOrder(blocked_ops) => {
+                let counterexample = self.shrink(&accesses);
+                let culprit =
+                    counterexample.iter().map(|access| access.index).find(|index| blocked_ops.contains(index));
                 Verdict::Invalid(vec![Evidence {
                     anomaly: "not-sequential".to_owned(),
                     summary: "no order of these operations both preserves each process's order and explains every read"
                         .to_owned(),
-                    operations: kept.iter().map(|access| access.index).collect(),
-                    steps: kept.iter().map(Access::describe).collect(),
+                    operations: counterexample.iter().map(|access| access.index).collect(),
+                    steps: counterexample.iter().map(Access::describe).collect(),
                     culprit,
                     ..Evidence::default()
                 }])
@@ -267,9 +278,9 @@ impl Checker for Sequential {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::drawing::{anomalies, draw};
+    use crate::history::notation::{anomalies, parse_history};
     use crate::history::random;
-    use crate::registers::access::accesses;
+    use crate::registers::access::decode_accesses;
 
     fn check(lines: &str) -> String {
         anomalies(&Sequential::default(), lines)
@@ -284,26 +295,29 @@ mod tests {
     }
 
     #[test]
-    fn long_histories_are_decided_by_what_is_stronger_and_weaker() {
+    fn long_histories_are_decided_by_the_linearizable_and_causal_checks() {
         let write = |at: usize| format!("{} invoke write {at}\n{} ok write {at}\n", at % 7, at % 7);
-        let long: String = (1..=2 * LONG).map(write).collect();
-        assert_eq!(check(&format!("{long}8 invoke read\n8 ok read {}", 2 * LONG)), "valid");
-        let back = format!("{long}8 invoke read\n8 ok read 8\n8 invoke read\n8 ok read 1");
-        assert_eq!(check(&back), "WriteCORead");
+        let many_writes: String = (1..=2 * LONG_HISTORY_THRESHOLD).map(write).collect();
+        assert_eq!(check(&format!("{many_writes}8 invoke read\n8 ok read {}", 2 * LONG_HISTORY_THRESHOLD)), "valid");
+        let backward_reads = format!("{many_writes}8 invoke read\n8 ok read 8\n8 invoke read\n8 ok read 1");
+        assert_eq!(check(&backward_reads), "WriteCORead");
     }
 
     #[test]
-    fn values_that_repeat_are_named_where_the_search_ends() {
+    fn an_unknown_verdict_mentions_repeated_values() {
         let write = |at: usize| format!("{} invoke write {}\n{} ok write {}\n", at % 7, at % 9, at % 7, at % 9);
-        let long: String = (1..=LONG).map(write).collect();
-        let lines = format!("{long}8 invoke read\n8 ok read 3\n9 invoke read\n9 ok read 4");
-        let bounded = Sequential { limits: Limits { states: 10, ..Limits::default() }, ..Sequential::default() };
-        let Verdict::Unknown(cause) = bounded.check(&draw(&lines)) else { panic!("ten states are enough to decide") };
+        let many_writes: String = (1..=LONG_HISTORY_THRESHOLD).map(write).collect();
+        let lines = format!("{many_writes}8 invoke read\n8 ok read 3\n9 invoke read\n9 ok read 4");
+        let limited_checker =
+            Sequential { limits: Limits { states: 10, ..Limits::default() }, ..Sequential::default() };
+        let Verdict::Unknown(cause) = limited_checker.check(&parse_history(&lines)) else {
+            panic!("ten states are enough to decide")
+        };
         assert!(cause.to_string().contains("every written value to be unique"), "{cause}");
     }
 
     #[test]
-    fn it_is_not_local() {
+    fn sequential_consistency_is_not_local() {
         let dekker = "1 invoke write x=1\n1 ok write x=1\n2 invoke write y=1\n2 ok write y=1\n\
             1 invoke read y=nil\n1 ok read y=nil\n2 invoke read x=nil\n2 ok read x=nil";
         assert_eq!(check(dekker), "not-sequential");
@@ -318,55 +332,57 @@ mod tests {
     }
 
     #[test]
-    fn what_was_not_answered_may_happen_after_what_its_process_does_next() {
-        let late = "1 invoke write 1\n1 info write 1\n1 invoke read\n1 ok read nil\n1 invoke read\n1 ok read ";
-        assert_eq!(check(&format!("{late}1")), "valid");
-        assert_eq!(check(&format!("{late}1\n1 invoke read\n1 ok read nil")), "not-sequential");
+    fn a_pending_write_may_take_effect_after_later_operations_of_its_process() {
+        let late_write = "1 invoke write 1\n1 info write 1\n1 invoke read\n1 ok read nil\n1 invoke read\n1 ok read ";
+        assert_eq!(check(&format!("{late_write}1")), "valid");
+        assert_eq!(check(&format!("{late_write}1\n1 invoke read\n1 ok read nil")), "not-sequential");
     }
 
     #[test]
-    fn the_budget_makes_it_unknown_and_evidence_is_small() {
+    fn respects_the_state_limit_and_minimizes_evidence() {
         let lines =
             format!("{WRITES}2 invoke read\n2 ok read 2\n2 invoke read\n2 ok read 1\n3 invoke read\n3 ok read 2");
-        let bounded = Sequential { limits: Limits { states: 1, ..Limits::default() }, ..Sequential::default() };
-        assert_eq!(anomalies(&bounded, &lines), "unknown");
-        let Verdict::Invalid(all) = Sequential::default().check(&draw(&lines)) else {
+        let limited_checker = Sequential { limits: Limits { states: 1, ..Limits::default() }, ..Sequential::default() };
+        assert_eq!(anomalies(&limited_checker, &lines), "unknown");
+        let Verdict::Invalid(evidence) = Sequential::default().check(&parse_history(&lines)) else {
             panic!("the value goes backward")
         };
-        assert_eq!(all[0].operations, [0, 2, 4, 6]);
+        assert_eq!(evidence[0].operations, [0, 2, 4, 6]);
     }
 
     /// Tries every order that keeps each process's own.
-    fn brute_force(all: &[Access<'_>], taken: u32, held: &BTreeMap<&Value, Value>) -> bool {
-        let open = |at: &usize| taken >> at & 1 == 0;
-        let next = |at: &usize| !(0..*at).any(|first| open(&first) && all[first].incarnation == all[*at].incarnation);
-        (0..all.len()).filter(open).all(|at| all[at].pending())
-            || (0..all.len()).filter(open).filter(next).any(|at| {
-                let (access, taken) = (&all[at], taken | 1 << at);
-                let mut then = held.clone();
-                let current = held.get(access.key).cloned().unwrap_or_default();
-                if let Some(new) = access.wrote() {
-                    then.insert(access.key, new.clone());
+    fn brute_force(accesses: &[Access<'_>], placed: u32, values: &BTreeMap<&Value, Value>) -> bool {
+        let is_remaining = |at: &usize| placed >> at & 1 == 0;
+        let can_go_next = |at: &usize| {
+            !(0..*at).any(|first| is_remaining(&first) && accesses[first].incarnation == accesses[*at].incarnation)
+        };
+        (0..accesses.len()).filter(is_remaining).all(|at| accesses[at].is_pending())
+            || (0..accesses.len()).filter(is_remaining).filter(can_go_next).any(|at| {
+                let (access, placed) = (&accesses[at], placed | 1 << at);
+                let mut next_values = values.clone();
+                let current = values.get(access.key).cloned().unwrap_or_default();
+                if let Some(new) = access.written_value() {
+                    next_values.insert(access.key, new.clone());
                 }
-                (access.fits(&current) && brute_force(all, taken, &then))
-                    || (access.pending() && brute_force(all, taken, held))
+                (access.is_legal_in(&current) && brute_force(accesses, placed, &next_values))
+                    || (access.is_pending() && brute_force(accesses, placed, values))
             })
     }
 
     #[test]
-    fn agrees_with_every_order_tried_on_random_histories() {
+    fn agrees_with_brute_force_on_random_histories() {
         let mut counts = [0_u64; 2];
-        for seed in 0..random::histories() {
-            let history = random::registers(seed);
-            let all = accesses(&history, &Value::Nil).unwrap();
-            let truth = brute_force(&all, 0, &BTreeMap::new());
+        for seed in 0..random::history_count() {
+            let history = random::register_history(seed);
+            let accesses = decode_accesses(&history, &Value::Nil).unwrap();
+            let is_valid = brute_force(&accesses, 0, &BTreeMap::new());
             let verdict = Sequential::default().check(&history);
-            let described = || all.iter().map(Access::describe).collect::<Vec<_>>().join("\n");
-            assert_eq!(verdict.is_invalid(), !truth, "seed {seed}: {verdict:?}\n{}", described());
+            let describe_all = || accesses.iter().map(Access::describe).collect::<Vec<_>>().join("\n");
+            assert_eq!(verdict.is_invalid(), !is_valid, "seed {seed}: {verdict:?}\n{}", describe_all());
             assert!(!matches!(verdict, Verdict::Unknown(_)), "seed {seed}: {verdict:?}");
-            counts[usize::from(truth)] += 1;
+            counts[usize::from(is_valid)] += 1;
         }
         println!("(violated, satisfied): {counts:?}");
-        assert!(random::histories() < 20_000 || counts.iter().all(|count| *count > 100));
+        assert!(random::history_count() < 20_000 || counts.iter().all(|count| *count > 100));
     }
 }

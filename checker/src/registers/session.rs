@@ -19,11 +19,11 @@ mod view;
 
 use crate::limits::{Budget, Limits};
 use crate::registers::access::Access;
-use crate::registers::past::traced;
+use crate::registers::past::decode_with_sources;
 use crate::{Checker, Evidence, History, Value, Verdict};
 
-use order::{Edge, Why};
-use view::{Broken, Judged, Sessions};
+use order::{Edge, EdgeReason};
+use view::{CheckResult, Sessions, Violation};
 
 /// Which guarantee.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -83,85 +83,87 @@ impl Checker for Session {
 
     fn check(&self, history: &History) -> Verdict {
         let budget = Budget::start(self.limits);
-        let (all, sources) = match traced(history, &self.initial, &budget) {
+        let (accesses, sources) = match decode_with_sources(history, &self.initial, &budget) {
             Ok(traced) => traced,
             Err(verdict) => return verdict,
         };
-        let sessions = Sessions::new(&all, &sources, self.guarantee);
-        match sessions.judge(&budget) {
-            Judged::Kept { tested: false } => Verdict::vacuous("no read was constrained by this guarantee"),
-            Judged::Kept { tested: true } => Verdict::VALID,
-            Judged::Broken(broken) => Verdict::Invalid(vec![self.evidence(&broken, &all)]),
-            Judged::Unknown(cause) => Verdict::Unknown(cause),
+        let sessions = Sessions::new(&accesses, &sources, self.guarantee);
+        match sessions.check(&budget) {
+            CheckResult::Satisfied { tested: false } => Verdict::vacuous("no read was constrained by this guarantee"),
+            CheckResult::Satisfied { tested: true } => Verdict::VALID,
+            CheckResult::Violated(violation) => Verdict::Invalid(vec![self.build_evidence(&violation, &accesses)]),
+            CheckResult::Unknown(cause) => Verdict::Unknown(cause),
         }
     }
 }
 
 impl Session {
-    fn evidence(&self, broken: &Broken, all: &[Access<'_>]) -> Evidence {
-        let (read, summary, mut steps) = match broken {
-            Broken::Initial { read, obliged } => {
-                let shows = format!("#{} returned the initial value", all[*read].index);
-                let summary =
-                    format!("{shows}, although process {} must see #{}", all[*read].process, all[obliged.write].index);
-                (*read, summary, vec![self.obliged(*read, *obliged, all)])
+    fn build_evidence(&self, violation: &Violation, accesses: &[Access<'_>]) -> Evidence {
+        let (read, summary, mut steps) = match violation {
+            Violation::ReadInitialValue { read, required: requirement } => {
+                let observation = format!("#{} returned the initial value", accesses[*read].index);
+                let summary = format!(
+                    "{observation}, although process {} must see #{}",
+                    accesses[*read].process, accesses[requirement.write].index
+                );
+                (*read, summary, vec![self.explain_requirement(*read, *requirement, accesses)])
             }
-            Broken::Cycle(cycle) => {
-                let reads = cycle.iter().filter_map(|edge| match edge.why {
-                    Why::Shown { read, .. } => Some(read),
+            Violation::Cycle(cycle) => {
+                let reads = cycle.iter().filter_map(|edge| match edge.reason {
+                    EdgeReason::ObservedByRead { read, .. } => Some(read),
                     _ => None,
                 });
                 // a cycle without a read is one of writes that follow each other
                 let read = reads.max().unwrap_or(cycle[0].to);
-                let values: Vec<String> = cycle.iter().map(|edge| written(&all[edge.from])).collect();
+                let values: Vec<String> = cycle.iter().map(|edge| format_write(&accesses[edge.from])).collect();
                 let summary = match values.len() {
                     1 => format!("{} must precede itself", values[0]),
                     _ => format!(
                         "{} must each precede the other, given the reads of process {}",
                         values.join(" and "),
-                        all[read].process
+                        accesses[read].process
                     ),
                 };
-                (read, summary, cycle.iter().map(|edge| self.edge(edge, all)).collect())
+                (read, summary, cycle.iter().map(|edge| self.explain_edge(edge, accesses)).collect())
             }
         };
-        let mut operations = broken.operations();
+        let mut operations = violation.operations();
         operations.sort_unstable();
         operations.dedup();
-        steps.splice(0..0, operations.iter().map(|&at| all[at].describe()));
+        steps.splice(0..0, operations.iter().map(|&position| accesses[position].describe()));
         Evidence {
             anomaly: format!("not-{}", self.guarantee.name()),
             summary,
-            operations: operations.iter().map(|&at| all[at].index).collect(),
+            operations: operations.iter().map(|&position| accesses[position].index).collect(),
             steps,
-            culprit: Some(all[read].index),
-            key: all[read].key.as_key(),
+            culprit: Some(accesses[read].index),
+            key: accesses[read].key.as_key(),
             ..Evidence::default()
         }
     }
 
     /// Why a read must include a write.
-    fn obliged(&self, read: usize, obliged: view::Obliged, all: &[Access<'_>]) -> String {
-        let name = |at: usize| format!("#{}", all[at].index);
-        let (read, since, write) = (name(read), name(obliged.since), name(obliged.write));
-        let saw = if since == read {
+    fn explain_requirement(&self, read: usize, requirement: view::RequiredWrite, accesses: &[Access<'_>]) -> String {
+        let label = |position: usize| format!("#{}", accesses[position].index);
+        let (read, since, write) = (label(read), label(requirement.since), label(requirement.write));
+        let observation = if since == read {
             format!("{read} returned")
         } else {
             format!("{since}, which precedes {read}, returned")
         };
-        match (self.guarantee, obliged.through.map(name)) {
+        match (self.guarantee, requirement.through.map(label)) {
             (Guarantee::ReadYourWrites, _) => {
                 format!("{read} must return {write} or a later write, because the same process wrote {write}")
             }
             (Guarantee::MonotonicWrites, Some(through)) => {
                 format!(
-                    "{read} must return {write} or a later write, because {saw} {through}, whose process had \
+                    "{read} must return {write} or a later write, because {observation} {through}, whose process had \
                      already written {write}"
                 )
             }
             (Guarantee::WritesFollowReads, Some(through)) => {
                 format!(
-                    "{read} must return {write} or a later write, because {saw} {through}, whose process had \
+                    "{read} must return {write} or a later write, because {observation} {through}, whose process had \
                      already seen {write}"
                 )
             }
@@ -171,20 +173,22 @@ impl Session {
         }
     }
 
-    fn edge(&self, edge: &Edge, all: &[Access<'_>]) -> String {
-        let (from, to) = (&all[edge.from], &all[edge.to]);
-        match edge.why {
-            Why::Own => format!("process {} performed #{} before #{}", from.process, from.index, to.index),
-            Why::Replaced => format!("#{} overwrote the value of #{}", to.index, from.index),
-            Why::ReadBefore { read } => {
+    fn explain_edge(&self, edge: &Edge, accesses: &[Access<'_>]) -> String {
+        let (from, to) = (&accesses[edge.from], &accesses[edge.to]);
+        match edge.reason {
+            EdgeReason::ProcessOrder => {
+                format!("process {} performed #{} before #{}", from.process, from.index, to.index)
+            }
+            EdgeReason::Replaced => format!("#{} overwrote the value of #{}", to.index, from.index),
+            EdgeReason::ReadBefore { read } => {
                 format!(
                     "process {} saw #{} in #{} before it performed #{}",
-                    to.process, from.index, all[read].index, to.index
+                    to.process, from.index, accesses[read].index, to.index
                 )
             }
-            Why::Shown { read, obliged } => format!(
+            EdgeReason::ObservedByRead { read, requirement } => format!(
                 "{}; it returned #{}, so #{} precedes #{}",
-                self.obliged(read, obliged, all),
+                self.explain_requirement(read, requirement, accesses),
                 to.index,
                 from.index,
                 to.index
@@ -194,6 +198,6 @@ impl Session {
 }
 
 /// What an access wrote, for a sentence.
-fn written(access: &Access<'_>) -> String {
-    access.wrote().map_or_else(|| format!("#{}", access.index), |value| format!("{value} (#{})", access.index))
+fn format_write(access: &Access<'_>) -> String {
+    access.written_value().map_or_else(|| format!("#{}", access.index), |value| format!("{value} (#{})", access.index))
 }

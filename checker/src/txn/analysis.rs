@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::append::case;
-use super::cycles::{self, Cycle, Dependency, KEPT};
-use super::decode::{Fate, Mop, Txns};
+use super::append::key_evidence;
+use super::cycles::{self, Cycle, Dependency, MAX_EXAMPLES};
+use super::decode::{Mop, TxnOutcome, Txns};
 use super::graph::{Builder, Graph, PROCESS, REALTIME};
 use super::model::{Anomaly, Model, Scope, ruled_out, strongest};
 use crate::finding::Finding;
@@ -41,7 +41,7 @@ impl Analysis {
     /// [`Analysis::proven`].
     pub fn verdict(&self, model: Model) -> Verdict {
         let forbidden = || self.anomalies.keys().filter(|anomaly| model.forbids(**anomaly));
-        match (self.judge(model, |_| false), self.decided.get(&model)) {
+        match (self.verdict_with_ambiguity(model, |_| false), self.decided.get(&model)) {
             (Verdict::Unknown(_), Some(decided)) => decided.clone(),
             // to publishers a fractured read is a cycle with one missed write, which read atomicity is not held to
             (Verdict::Invalid(_), _)
@@ -57,19 +57,23 @@ impl Analysis {
     pub fn proven(&self, model: Model) -> Verdict {
         match self.decided.get(&model) {
             // an anomaly that has a name says more
-            Some(Verdict::Invalid(_)) if self.not.contains(&model) => return self.judge(model, |_| false),
+            Some(Verdict::Invalid(_)) if self.not.contains(&model) => {
+                return self.verdict_with_ambiguity(model, |_| false);
+            }
             Some(decided) => return decided.clone(),
             None => {}
         }
-        if let (Verdict::Valid { .. }, Some(why)) = (self.verdict(model), self.open(model)) {
-            return Verdict::Unknown(Cause::Undecided(format!("{why}, and whether {model} holds may depend on that")));
+        if let (Verdict::Valid { .. }, Some(reason)) = (self.verdict(model), self.ambiguity_reason(model)) {
+            return Verdict::Unknown(Cause::Undecided(format!(
+                "{reason}, and whether {model} holds may depend on that"
+            )));
         }
-        self.judge(model, |stronger| self.open(stronger).is_some())
+        self.verdict_with_ambiguity(model, |stronger| self.ambiguity_reason(stronger).is_some())
     }
 
     /// Whether every read shows versions that were committed, so that nothing but their order can contradict a level.
-    pub(crate) fn shows_committed_versions(&self) -> bool {
-        let is_bare = |anomaly: &Anomaly| {
+    pub(crate) fn reads_only_committed_versions(&self) -> bool {
+        let is_invalid_read = |anomaly: &Anomaly| {
             matches!(
                 anomaly,
                 Anomaly::DuplicateElements
@@ -82,27 +86,27 @@ impl Analysis {
                     | Anomaly::FutureRead
             )
         };
-        self.problem.is_none() && !self.anomalies.keys().any(is_bare)
+        self.problem.is_none() && !self.anomalies.keys().any(is_invalid_read)
     }
 
     /// Why the order of appends that nobody read matters to this model: it allows some cycles, and forbids others.
-    fn open(&self, model: Model) -> Option<&String> {
+    fn ambiguity_reason(&self, model: Model) -> Option<&String> {
         let forbids = |anomaly| model.forbids(anomaly);
-        let matters = |scope: Scope| forbids(Anomaly::GSingle(scope)) && !forbids(Anomaly::G2Item(scope));
-        self.unordered.iter().find(|(scope, _)| matters(**scope)).map(|(_, why)| why)
+        let affects_model = |scope: Scope| forbids(Anomaly::GSingle(scope)) && !forbids(Anomaly::G2Item(scope));
+        self.unordered.iter().find(|(scope, _)| affects_model(**scope)).map(|(_, reason)| reason)
     }
 
-    /// The verdict, where no model that is `open` proves another.
-    fn judge(&self, model: Model, open: impl Fn(Model) -> bool) -> Verdict {
+    /// The verdict, where no model that is `is_ambiguous` proves another.
+    fn verdict_with_ambiguity(&self, model: Model, is_ambiguous: impl Fn(Model) -> bool) -> Verdict {
         if self.not.contains(&model) {
-            let against = self.anomalies.iter().filter(|(anomaly, _)| model.forbids(**anomaly));
+            let violations = self.anomalies.iter().filter(|(anomaly, _)| model.forbids(**anomaly));
             // the least order needed says the most, so a cycle without time comes before one with it
-            return Verdict::Invalid(against.filter_map(|(_, cases)| cases.first().cloned()).collect());
+            return Verdict::Invalid(violations.filter_map(|(_, cases)| cases.first().cloned()).collect());
         }
         if let Some(problem) = &self.problem {
             return Verdict::Unknown(Cause::Undecided(problem.clone()));
         }
-        if self.leaves(model) {
+        if self.is_truncated_for(model) {
             return Verdict::Unknown(Cause::Undecided(
                 "there are too many cycles to determine which writes each read missed".to_owned(),
             ));
@@ -110,27 +114,29 @@ impl Analysis {
         if self.vacuous {
             return Verdict::vacuous("no committed transaction read anything");
         }
-        let sought = |model| self.fractures_sought || model != Model::ReadAtomic;
-        let decides = |model: Model| model.is_decided() && sought(model) && !self.leaves(model) && !open(model);
-        let proves = |stronger: &Model| decides(*stronger) && !self.not.contains(stronger);
-        if !Model::ALL.iter().any(|stronger| proves(stronger) && stronger.implied().contains(&model)) {
-            let why = format!(
+        let was_searched = |model| self.fractures_sought || model != Model::ReadAtomic;
+        let is_decidable = |model: Model| {
+            model.is_decidable() && was_searched(model) && !self.is_truncated_for(model) && !is_ambiguous(model)
+        };
+        let is_proven = |stronger: &Model| is_decidable(*stronger) && !self.not.contains(stronger);
+        if !Model::ALL.iter().any(|stronger| is_proven(stronger) && stronger.implied().contains(&model)) {
+            let reason = format!(
                 "no anomaly that violates {model} was found, but the checks are not sufficient to prove that \
                      it holds"
             );
-            return Verdict::Unknown(Cause::Undecided(why));
+            return Verdict::Unknown(Cause::Undecided(reason));
         }
         Verdict::VALID
     }
 
     /// Whether too many cycles were found to look for those that this model forbids.
-    fn leaves(&self, model: Model) -> bool {
+    fn is_truncated_for(&self, model: Model) -> bool {
         self.truncated && matches!(model, Model::ConsistentView | Model::ParallelSnapshotIsolation)
     }
 
     pub(crate) fn add(&mut self, anomaly: Anomaly, evidence: impl FnOnce() -> Evidence) {
         let cases = self.anomalies.entry(anomaly).or_default();
-        if cases.len() < KEPT {
+        if cases.len() < MAX_EXAMPLES {
             let mut evidence = evidence();
             evidence.anomaly = anomaly.to_string();
             cases.push(evidence);
@@ -139,7 +145,7 @@ impl Analysis {
 
     /// Returns whether another case of `anomaly` would be kept.
     pub(crate) fn has_room_for(&self, anomaly: Anomaly) -> bool {
-        self.anomalies.get(&anomaly).is_none_or(|cases| cases.len() < KEPT)
+        self.anomalies.get(&anomaly).is_none_or(|cases| cases.len() < MAX_EXAMPLES)
     }
 
     /// Adds a typed anomaly of `key`, and appends its finding to `findings` if the case is kept.
@@ -148,7 +154,8 @@ impl Analysis {
         self.add(kind, || {
             let transactions = anomaly.transactions();
             let culprit = *transactions.last().expect("every anomaly involves a transaction");
-            let evidence = Evidence { anomaly: kind.to_string(), ..case(key, String::new(), transactions, culprit) };
+            let evidence =
+                Evidence { anomaly: kind.to_string(), ..key_evidence(key, String::new(), transactions, culprit) };
             keep(Finding::new(Box::new(anomaly), evidence), findings)
         });
     }
@@ -161,22 +168,23 @@ impl Analysis {
         explain: impl Fn(Dependency) -> String,
         findings: &mut Vec<Finding>,
     ) {
-        let found = cycles::find(graph);
-        self.truncated = found.truncated;
-        for (anomaly, cycles) in found.cycles {
+        let search_result = cycles::find(graph);
+        self.truncated = search_result.truncated;
+        for (anomaly, cycles) in search_result.cycles {
             for cycle in cycles {
-                self.add(anomaly, || keep(describe(anomaly, &cycle, txns, &explain), findings));
-                let is_of_reads = matches!(anomaly, Anomaly::GNonadjacent(Scope::Data) | Anomaly::G2Item(Scope::Data));
-                let writes = |step: &Dependency| txns.mops(step.from).iter().any(|mop| mop.write);
-                if is_of_reads && cycle.iter().all(writes) {
+                self.add(anomaly, || keep(describe_cycle(anomaly, &cycle, txns, &explain), findings));
+                let has_multiple_rw_edges =
+                    matches!(anomaly, Anomaly::GNonadjacent(Scope::Data) | Anomaly::G2Item(Scope::Data));
+                let source_writes = |step: &Dependency| txns.mops(step.from).iter().any(|mop| mop.is_write);
+                if has_multiple_rw_edges && cycle.iter().all(source_writes) {
                     let kind = Anomaly::UpdateCycle;
-                    self.add(kind, || keep(describe(kind, &cycle, txns, &explain), findings));
+                    self.add(kind, || keep(describe_cycle(kind, &cycle, txns, &explain), findings));
                 }
             }
         }
     }
 
-    pub(crate) fn conclude(mut self) -> Analysis {
+    pub(crate) fn finish(mut self) -> Analysis {
         self.not = ruled_out(self.anomalies.keys().copied());
         self.strongest = strongest(&self.not);
         self
@@ -190,21 +198,21 @@ fn keep(finding: Finding, findings: &mut Vec<Finding>) -> Evidence {
     evidence
 }
 
-fn describe(kind: Anomaly, cycle: &Cycle, txns: &Txns, explain: &impl Fn(Dependency) -> String) -> Finding {
-    let name = |txn| txns.index(txn);
+fn describe_cycle(kind: Anomaly, cycle: &Cycle, txns: &Txns, explain: &impl Fn(Dependency) -> String) -> Finding {
+    let history_index = |txn| txns.index(txn);
     let edges: Vec<Edge> = cycle
         .iter()
         .map(|step| {
-            let (a, b) = (name(step.from), name(step.to));
-            let why = match step.kind {
+            let (a, b) = (history_index(step.from), history_index(step.to));
+            let reason = match step.kind {
                 REALTIME => format!("#{a} completed before #{b} was invoked"),
                 PROCESS => format!("process {} ran #{a} before #{b}", txns.all[step.to as usize].process),
                 _ => explain(*step),
             };
-            Edge { from: a, to: b, reason: why }
+            Edge { from: a, to: b, reason }
         })
         .collect();
-    let mut operations: Vec<u64> = cycle.iter().map(|step| name(step.from)).collect();
+    let mut operations: Vec<u64> = cycle.iter().map(|step| history_index(step.from)).collect();
     let steps = edges.iter().map(|Edge { from, to, reason }| format!("{reason}, so #{from} precedes #{to}"));
     operations.sort_unstable();
     operations.dedup();
@@ -217,42 +225,42 @@ fn describe(kind: Anomaly, cycle: &Cycle, txns: &Txns, explain: &impl Fn(Depende
 }
 
 /// At most so many reads and writes of a transaction are listed; the rest are counted.
-const SHOWN: usize = 6;
+const MAX_LISTED_MOPS: usize = 6;
 
 /// What a transaction did, for a reader.
 pub(crate) fn describe_txn(txns: &Txns, txn: u32) -> String {
     let mops = txns.mops(txn);
-    let writes = if txns.write == "append" { "appends" } else { "writes" };
-    let mop = |mop: &Mop| match (mop.write, txns.keys[mop.key as usize], mop.value) {
-        (true, key, value) => format!("{writes} {value} to {key}"),
+    let write_verb = if txns.write_name == "append" { "appends" } else { "writes" };
+    let mop = |mop: &Mop| match (mop.is_write, txns.keys[mop.key as usize], mop.value) {
+        (true, key, value) => format!("{write_verb} {value} to {key}"),
         (false, key, value) if value.is_nil() => format!("reads nothing from {key}"),
         (false, key, value) => format!("reads {value} from {key}"),
     };
-    let mut all: Vec<String> = mops.iter().take(SHOWN).map(mop).collect();
-    if mops.len() > SHOWN {
-        all.push(format!("and {} more", mops.len() - SHOWN));
+    let mut descriptions: Vec<String> = mops.iter().take(MAX_LISTED_MOPS).map(mop).collect();
+    if mops.len() > MAX_LISTED_MOPS {
+        descriptions.push(format!("and {} more", mops.len() - MAX_LISTED_MOPS));
     }
-    format!("#{}, process {}: {}", txns.index(txn), txns.all[txn as usize].process, all.join(", "))
+    format!("#{}, process {}: {}", txns.index(txn), txns.all[txn as usize].process, descriptions.join(", "))
 }
 
 /// Adds the order of each process and of real time.
-pub(crate) fn orders(txns: &Txns, graph: &mut Builder) {
-    let mut last: BTreeMap<u64, u32> = BTreeMap::new();
-    let mut marks = Vec::with_capacity(2 * txns.all.len());
-    for (number, fate) in txns.fates() {
+pub(crate) fn add_order_edges(txns: &Txns, graph: &mut Builder) {
+    let mut last_committed: BTreeMap<u64, u32> = BTreeMap::new();
+    let mut events = Vec::with_capacity(2 * txns.all.len());
+    for (txn_id, outcome) in txns.outcomes() {
         // an empty transaction has no place in any order of data, but real time and processes go on through others
-        if fate == Fate::Aborted || txns.mops(number).is_empty() {
+        if outcome == TxnOutcome::Aborted || txns.mops(txn_id).is_empty() {
             continue;
         }
-        let txn = &txns.all[number as usize];
-        if let Some(before) = last.get(&txn.process) {
-            graph.edge(*before, number, PROCESS);
+        let txn = &txns.all[txn_id as usize];
+        if let Some(previous) = last_committed.get(&txn.process) {
+            graph.add_edge(*previous, txn_id, PROCESS);
         }
-        marks.push((txn.invoked_at, number, false));
-        if fate == Fate::Committed {
-            last.insert(txn.process, number);
-            marks.extend(txn.completed_at.map(|at| (at, number, true)));
+        events.push((txn.invoked_at, txn_id, false));
+        if outcome == TxnOutcome::Committed {
+            last_committed.insert(txn.process, txn_id);
+            events.extend(txn.completed_at.map(|position| (position, txn_id, true)));
         }
     }
-    graph.real_time(marks);
+    graph.add_real_time_edges(events);
 }

@@ -8,26 +8,26 @@ use crate::Verdict;
 /// The same transactions of registers, whose reads show only the last value.
 fn as_registers(lists: &str) -> String {
     let mop = |mop: &str| {
-        let fate = &mop[..mop.len() - mop.trim_start_matches(['!', '?']).len()];
-        let (f, rest) = mop[fate.len()..].split_at(1);
+        let outcome_prefix = &mop[..mop.len() - mop.trim_start_matches(['!', '?']).len()];
+        let (f, rest) = mop[outcome_prefix.len()..].split_at(1);
         let (key, value) = rest.split_at(1);
         let last = &value[value.len().saturating_sub(1)..];
-        format!("{fate}{}{key}={last}", if f == "a" { "w" } else { "r" })
+        format!("{outcome_prefix}{}{key}={last}", if f == "a" { "w" } else { "r" })
     };
     let txn = |txn: &str| txn.split(',').map(mop).collect::<Vec<_>>().join(",");
     lists.split(' ').map(txn).collect::<Vec<_>>().join(" ")
 }
 
-/// Asserts that each level of `forbid` is broken and each of `allow` holds, in both families.
+/// Asserts that each level of `violated` is broken and each of `satisfied` holds, in both families.
 #[track_caller]
-fn check(txns: &str, forbid: &[Model], allow: &[Model]) {
+fn assert_levels(txns: &str, violated: &[Model], satisfied: &[Model]) {
     let analysis = analyze_list_append(&concurrent(txns));
     let registers = register_levels(&concurrent(&as_registers(txns)), true);
-    for (levels, is_broken) in [(forbid, true), (allow, false)] {
+    for (levels, is_violated) in [(violated, true), (satisfied, false)] {
         for level in levels {
-            for (family, verdict) in [("lists", analysis.proven(*level)), ("registers", registers[level].clone())] {
+            for (data_type, verdict) in [("lists", analysis.proven(*level)), ("registers", registers[level].clone())] {
                 let is_decided = !matches!(verdict, Verdict::Unknown(_));
-                assert!(is_decided && verdict.is_invalid() == is_broken, "{family}, {level}: {verdict:?}\n{txns}");
+                assert!(is_decided && verdict.is_invalid() == is_violated, "{data_type}, {level}: {verdict:?}\n{txns}");
             }
         }
     }
@@ -41,29 +41,29 @@ fn g0_write_cycles() {
 
 #[test]
 fn g1a_aborted_reads() {
-    check("!ax1 rx1", &[Model::ReadCommitted, Model::MonotonicAtomicView], &[]);
+    assert_levels("!ax1 rx1", &[Model::ReadCommitted, Model::MonotonicAtomicView], &[]);
     assert_eq!(analyze_list_append(&concurrent("!ax1 rx1")).proven(Model::ReadUncommitted), Verdict::VALID);
 }
 
 #[test]
 fn g1b_intermediate_reads() {
-    check("ax1,ax2 rx1 rx12", &[Model::ReadCommitted], &[]);
+    assert_levels("ax1,ax2 rx1 rx12", &[Model::ReadCommitted], &[]);
 }
 
 #[test]
 fn g1c_circular_information_flow() {
-    check("ax1,ry1 ay1,rx1", &[Model::ReadCommitted], &[Model::ReadUncommitted]);
+    assert_levels("ax1,ry1 ay1,rx1", &[Model::ReadCommitted], &[Model::ReadUncommitted]);
 }
 
 #[test]
 fn otv_an_observed_transaction_vanishes() {
-    let forbid = [Model::MonotonicAtomicView, Model::MonotonicView, Model::ReadAtomic, Model::SnapshotIsolation];
-    check("ax1,ay1 rx1,ax2,ay2 rx12,ry1 ry12", &forbid, &[Model::ReadCommitted, Model::CursorStability]);
+    let violated = [Model::MonotonicAtomicView, Model::MonotonicView, Model::ReadAtomic, Model::SnapshotIsolation];
+    assert_levels("ax1,ay1 rx1,ax2,ay2 rx12,ry1 ry12", &violated, &[Model::ReadCommitted, Model::CursorStability]);
 }
 
 #[test]
 fn p4_lost_update() {
-    let forbid = [
+    let violated = [
         Model::CursorStability,
         Model::UpdateAtomic,
         Model::RepeatableRead,
@@ -71,78 +71,86 @@ fn p4_lost_update() {
         Model::ParallelSnapshotIsolation,
         Model::ConsistentView,
     ];
-    let allow =
+    let satisfied =
         [Model::MonotonicAtomicView, Model::ReadAtomic, Model::Causal, Model::Prefix, Model::MonotonicSnapshotRead];
-    check("rx,ax1 rx,ax2 rx12", &forbid, &allow);
+    assert_levels("rx,ax1 rx,ax2 rx12", &violated, &satisfied);
 }
 
 #[test]
 fn g_single_read_skew() {
-    let forbid = [Model::ConsistentView, Model::ReadAtomic, Model::SnapshotIsolation, Model::RepeatableRead];
-    let allow =
+    let violated = [Model::ConsistentView, Model::ReadAtomic, Model::SnapshotIsolation, Model::RepeatableRead];
+    let satisfied =
         [Model::MonotonicAtomicView, Model::MonotonicView, Model::MonotonicSnapshotRead, Model::CursorStability];
-    check("rx,ry1 ax1,ay1", &forbid, &allow);
+    assert_levels("rx,ry1 ax1,ay1", &violated, &satisfied);
     // others publish what cycles show, and this one rules out no read atomicity to them
     assert_eq!(analyze_list_append(&concurrent("rx,ry1 ax1,ay1")).verdict(Model::ReadAtomic), Verdict::VALID);
 }
 
 #[test]
-fn a_fuzzy_read_is_no_repeatable_read() {
-    check("rx,rx1 ax1", &[Model::RepeatableRead, Model::ReadAtomic, Model::ConsistentView], &[Model::MonotonicView]);
+fn a_fuzzy_read_violates_repeatable_read() {
+    assert_levels(
+        "rx,rx1 ax1",
+        &[Model::RepeatableRead, Model::ReadAtomic, Model::ConsistentView],
+        &[Model::MonotonicView],
+    );
 }
 
 #[test]
 fn g2_item_write_skew() {
-    let forbid = [Model::Serializable, Model::RepeatableRead, Model::UpdateSerializable];
-    check("rx,ry,ax1 rx,ry,ay1", &forbid, &[Model::StrongSnapshotIsolation, Model::Causal]);
+    let violated = [Model::Serializable, Model::RepeatableRead, Model::UpdateSerializable];
+    assert_levels("rx,ry,ax1 rx,ry,ay1", &violated, &[Model::StrongSnapshotIsolation, Model::Causal]);
 }
 
 #[test]
-fn a_transaction_that_only_reads_shows_that_snapshots_are_not_serializable() {
+fn the_read_only_anomaly_satisfies_snapshot_isolation_but_not_serializability() {
     // Fekete, O'Neil & O'Neil 2004: without the last one, the first precedes the second
-    let forbid = [Model::Serializable, Model::UpdateSerializable];
-    check("rx,ry,ax1 ry,ay1 rx,ry1", &forbid, &[Model::SnapshotIsolation]);
-    check("rx,ry,ax1 ry,ay1", &[], &[Model::StrictSerializable]);
+    let violated = [Model::Serializable, Model::UpdateSerializable];
+    assert_levels("rx,ry,ax1 ry,ay1 rx,ry1", &violated, &[Model::SnapshotIsolation]);
+    assert_levels("rx,ry,ax1 ry,ay1", &[], &[Model::StrictSerializable]);
 }
 
 #[test]
-fn a_long_fork_is_allowed_where_snapshots_lie_on_no_line() {
-    let forbid = [Model::Prefix, Model::SnapshotIsolation, Model::Serializable];
-    let allow = [
+fn a_long_fork_is_allowed_only_if_snapshots_need_no_total_order() {
+    let violated = [Model::Prefix, Model::SnapshotIsolation, Model::Serializable];
+    let satisfied = [
         Model::ParallelSnapshotIsolation,
         Model::UpdateSerializable,
         Model::Causal,
         Model::UpdateAtomic,
         Model::MonotonicSnapshotRead,
     ];
-    check("ax1 ay1 rx1,ry rx,ry1", &forbid, &allow);
+    assert_levels("ax1 ay1 rx1,ry rx,ry1", &violated, &satisfied);
 }
 
 #[test]
-fn an_effect_without_its_cause_is_not_causal() {
-    let forbid = [Model::Causal, Model::MonotonicView, Model::ConsistentView, Model::Prefix];
-    check("ax1 rx1,ay1 ry1,rx", &forbid, &[Model::ReadAtomic, Model::MonotonicAtomicView, Model::UpdateAtomic]);
+fn reading_an_effect_without_its_cause_violates_causal_consistency() {
+    let violated = [Model::Causal, Model::MonotonicView, Model::ConsistentView, Model::Prefix];
+    assert_levels(
+        "ax1 rx1,ay1 ry1,rx",
+        &violated,
+        &[Model::ReadAtomic, Model::MonotonicAtomicView, Model::UpdateAtomic],
+    );
 }
 
 #[test]
-fn a_transaction_reads_back_what_it_wrote() {
-    let forbid = [Model::RepeatableRead, Model::ReadAtomic, Model::MonotonicAtomicView, Model::CursorStability];
-    check("ax1,rx rx1", &forbid, &[Model::ReadCommitted]);
+fn a_transaction_must_read_its_own_writes() {
+    let violated = [Model::RepeatableRead, Model::ReadAtomic, Model::MonotonicAtomicView, Model::CursorStability];
+    assert_levels("ax1,rx rx1", &violated, &[Model::ReadCommitted]);
 }
 
 #[test]
-fn the_order_of_a_process_counts_for_causal_and_for_sessions_alone() {
+fn process_order_matters_only_for_causal_and_session_levels() {
     let lists = "i0 ax1 o0 ax1 i0 ay1 o0 ay1 i1 ry1,rx o1 ry1,rx";
     let analysis = analyze_list_append(&super::tests::history(lists));
     let registers =
         register_levels(&super::tests::history("i0 wx=1 o0 wx=1 i0 wy=1 o0 wy=1 i1 ry=1,rx= o1 ry=1,rx="), true);
-    for (level, is_broken) in [
+    for (level, is_violated) in [
         (Model::Causal, true),
         (Model::StrongSessionSnapshotIsolation, true),
         (Model::Serializable, false),
         (Model::ParallelSnapshotIsolation, false),
     ] {
-        assert_eq!(analysis.proven(level).is_invalid(), is_broken, "{level}");
-        assert_eq!(registers[&level].is_invalid(), is_broken, "{level}");
+        assert_eq!(analysis.proven(level).is_invalid(), is_violated, "{level}");
+        assert_eq!(registers[&level].is_invalid(), is_violated, "{level}");
     }
 }

@@ -3,13 +3,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::analysis::{Analysis, orders};
+use super::analysis::{Analysis, add_order_edges};
 use super::append_cases as cases;
 use super::cycles::Dependency;
-use super::decode::{Fate, Mop, Txns};
-use super::graph::{Builder, PROCESS, REALTIME, RW, WR, WW, Walk};
+use super::decode::{Mop, TxnOutcome, Txns};
+use super::graph::{Builder, PROCESS, REALTIME, RW, Traversal, WR, WW};
 use super::model::{Model, Scope};
-use super::observed::Observed;
+use super::observed::Observations;
 use crate::finding::Finding;
 use crate::finding::transactions::TransactionAnomaly;
 use crate::{Checker, Evidence, History, Value, Verdict};
@@ -61,49 +61,49 @@ fn analyze_with_findings(history: &History, findings: &mut Vec<Finding>) -> Anal
         Ok(txns) => txns,
         Err(problem) => {
             analysis.problem = Some(problem);
-            return analysis.conclude();
+            return analysis.finish();
         }
     };
-    analysis.vacuous = !txns.any_read();
-    let lists = Lists::of(&txns);
+    analysis.vacuous = !txns.has_reads();
+    let lists = Lists::new(&txns);
     cases::internal(&txns, &mut analysis, findings);
     for key in 0..lists.keys.len() {
-        cases::reads(&lists, key, &mut analysis, findings);
-        cases::dirty_updates(&lists, key, &mut analysis, findings);
+        cases::check_reads(&lists, key, &mut analysis, findings);
+        cases::check_dirty_updates(&lists, key, &mut analysis, findings);
     }
-    super::lost::updates(&txns, &mut analysis, findings, |mop| {
+    super::lost_update::find_lost_updates(&txns, &mut analysis, findings, |mop| {
         let list = mop.list();
         (list.len(), list.last())
     });
-    let twice = lists.appended_twice();
-    if let Some((_, problem)) = twice.first_key_value() {
+    let duplicates = lists.duplicate_appends();
+    if let Some((_, problem)) = duplicates.first_key_value() {
         analysis.problem = Some(problem.clone());
         // the other lists may still show a contradiction
-        let rest = txns.without(&twice.into_keys().collect());
-        dependencies(&Lists::of(&rest), &mut analysis, findings);
+        let remaining_txns = txns.without_keys(&duplicates.into_keys().collect());
+        analyze_dependencies(&Lists::new(&remaining_txns), &mut analysis, findings);
     } else {
-        dependencies(&lists, &mut analysis, findings);
+        analyze_dependencies(&lists, &mut analysis, findings);
     }
-    analysis.conclude()
+    analysis.finish()
 }
 
-fn dependencies(lists: &Lists<'_, '_>, analysis: &mut Analysis, findings: &mut Vec<Finding>) {
-    lists.fractured(analysis, findings);
+fn analyze_dependencies(lists: &Lists<'_, '_>, analysis: &mut Analysis, findings: &mut Vec<Finding>) {
+    lists.find_fractured_reads(analysis, findings);
     analysis.fractures_sought = true;
     let mut graph = Builder::new(lists.txns.all.len());
-    lists.edges(&mut graph);
-    orders(lists.txns, &mut graph);
+    lists.add_edges(&mut graph);
+    add_order_edges(lists.txns, &mut graph);
     let graph = graph.build();
     analysis.add_cycles(&graph, lists.txns, |step| lists.explain(step), findings);
     if analysis.anomalies.is_empty() {
         return;
     }
-    if analysis.shows_committed_versions() {
-        analysis.decided = Observed::of_lists(lists).decide(lists.txns, &graph);
+    if analysis.reads_only_committed_versions() {
+        analysis.decided = Observations::from_lists(lists).decide(lists.txns, &graph);
     }
     for (scope, order) in [(Scope::Data, 0), (Scope::Process, PROCESS), (Scope::Realtime, REALTIME)] {
-        let (component, _) = graph.components(Walk { mask: WW | WR | RW | order, apart: false });
-        analysis.unordered.extend(lists.unordered(&component).map(|why| (scope, why)));
+        let (component, _) = graph.components(Traversal { mask: WW | WR | RW | order, no_adjacent_rw: false });
+        analysis.unordered.extend(lists.describe_unordered_appends(&component).map(|why| (scope, why)));
     }
 }
 
@@ -114,7 +114,7 @@ pub(crate) struct Append<'h> {
     /// Whether its transaction appended more to the same list.
     pub(crate) intermediate: bool,
     /// Its place in the order of the list, if it was ever read.
-    pub(crate) place: Option<u32>,
+    pub(crate) position: Option<u32>,
 }
 
 /// What is known about one list.
@@ -138,15 +138,15 @@ pub(crate) struct Lists<'t, 'h> {
 
 impl<'h> List<'h> {
     /// The append of an element.
-    pub(crate) fn append(&self, element: &Value) -> Option<&Append<'h>> {
-        let at = self.appends.partition_point(|append| append.element < element);
-        self.appends.get(at).filter(|append| append.element == element)
+    pub(crate) fn find_append(&self, element: &Value) -> Option<&Append<'h>> {
+        let index = self.appends.partition_point(|append| append.element < element);
+        self.appends.get(index).filter(|append| append.element == element)
     }
 
-    fn settle(&mut self, txns: &Txns) {
+    fn infer_order(&mut self, txns: &Txns) {
         // of two appends of one element the one that may have happened comes first
         self.appends.sort_by(|a, b| {
-            let aborted = |append: &Append| txns.fate(append.txn) == Fate::Aborted;
+            let aborted = |append: &Append| txns.outcome(append.txn) == TxnOutcome::Aborted;
             a.element.cmp(b.element).then(aborted(a).cmp(&aborted(b)))
         });
         for (_, read) in &self.reads {
@@ -155,18 +155,18 @@ impl<'h> List<'h> {
             }
         }
         if self.longest.is_empty() {
-            let mut possible = self.appends.iter().filter(|append| txns.fate(append.txn) != Fate::Aborted);
-            if let (Some(only), None) = (possible.next(), possible.next()) {
-                self.longest = std::slice::from_ref(only.element);
+            let mut unaborted = self.appends.iter().filter(|append| txns.outcome(append.txn) != TxnOutcome::Aborted);
+            if let (Some(only_append), None) = (unaborted.next(), unaborted.next()) {
+                self.longest = std::slice::from_ref(only_append.element);
             }
         }
         let mut garbage = std::collections::BTreeSet::new();
         for element in self.longest {
-            let at = self.appends.partition_point(|append| append.element < element);
-            let place = u32::try_from(self.order.len()).ok();
-            match self.appends.get_mut(at).filter(|append| append.element == element) {
-                Some(append) if append.place.is_none() => {
-                    append.place = place;
+            let index = self.appends.partition_point(|append| append.element < element);
+            let position = u32::try_from(self.order.len()).ok();
+            match self.appends.get_mut(index).filter(|append| append.element == element) {
+                Some(append) if append.position.is_none() => {
+                    append.position = position;
                     self.order.push((element, Some(append.txn)));
                 }
                 None if garbage.insert(element) => self.order.push((element, None)),
@@ -177,30 +177,30 @@ impl<'h> List<'h> {
 }
 
 impl<'t, 'h> Lists<'t, 'h> {
-    fn of(txns: &'t Txns<'h>) -> Lists<'t, 'h> {
+    fn new(txns: &'t Txns<'h>) -> Lists<'t, 'h> {
         let mut keys: Vec<List<'h>> = Vec::new();
         keys.resize_with(txns.keys.len(), List::default);
-        for (txn, _) in txns.fates() {
+        for (txn, _) in txns.outcomes() {
             for mop in txns.mops(txn) {
                 let list = &mut keys[mop.key as usize];
-                if mop.write {
+                if mop.is_write {
                     if let Some(previous) = list.appends.last_mut().filter(|append| append.txn == txn) {
                         previous.intermediate = true;
                     }
-                    list.appends.push(Append { element: mop.value, txn, intermediate: false, place: None });
+                    list.appends.push(Append { element: mop.value, txn, intermediate: false, position: None });
                 } else {
                     list.reads.push((txn, elements(mop)));
                 }
             }
         }
         for list in &mut keys {
-            list.settle(txns);
+            list.infer_order(txns);
         }
         Lists { txns, keys }
     }
 
-    fn possible(&self, txn: Option<u32>) -> Option<u32> {
-        txn.filter(|txn| self.txns.fate(*txn) != Fate::Aborted)
+    fn unless_aborted(&self, txn: Option<u32>) -> Option<u32> {
+        txn.filter(|txn| self.txns.outcome(*txn) != TxnOutcome::Aborted)
     }
 
     /// The key as people read it.
@@ -209,24 +209,24 @@ impl<'t, 'h> Lists<'t, 'h> {
     }
 
     /// The lists in which reads can't tell two appends apart, each with the reason.
-    fn appended_twice(&self) -> BTreeMap<u32, String> {
-        let twice = |(number, (key, list)): (u32, (usize, &List<'_>))| {
+    fn duplicate_appends(&self) -> BTreeMap<u32, String> {
+        let find_duplicate = |(key_id, (key, list)): (u32, (usize, &List<'_>))| {
             let pair = list.appends.windows(2).find(|pair| {
-                pair[0].element == pair[1].element && pair.iter().all(|a| self.possible(Some(a.txn)).is_some())
+                pair[0].element == pair[1].element && pair.iter().all(|a| self.unless_aborted(Some(a.txn)).is_some())
             })?;
             let (a, b) = (self.txns.index(pair[0].txn), self.txns.index(pair[1].txn));
             let (element, key) = (pair[0].element, self.key(key));
-            Some((number, format!("#{a} and #{b} both appended {element} to {key}; appended values must be unique")))
+            Some((key_id, format!("#{a} and #{b} both appended {element} to {key}; appended values must be unique")))
         };
-        (0..).zip(self.keys.iter().enumerate()).filter_map(twice).collect()
+        (0..).zip(self.keys.iter().enumerate()).filter_map(find_duplicate).collect()
     }
 
     /// Two transactions of one component that appended to one list what nobody read.
-    fn unordered(&self, component: &[u32]) -> Option<String> {
+    fn describe_unordered_appends(&self, component: &[u32]) -> Option<String> {
         self.keys.iter().enumerate().find_map(|(key, list)| {
-            let unread = list.appends.iter().filter(|append| append.place.is_none());
+            let unread = list.appends.iter().filter(|append| append.position.is_none());
             let mut unread: Vec<(u32, u32)> = unread
-                .filter_map(|append| self.possible(Some(append.txn)))
+                .filter_map(|append| self.unless_aborted(Some(append.txn)))
                 .map(|txn| (component[txn as usize], txn))
                 .collect();
             unread.sort_unstable();
@@ -237,7 +237,7 @@ impl<'t, 'h> Lists<'t, 'h> {
         })
     }
 
-    fn edges(&self, graph: &mut Builder) {
+    fn add_edges(&self, graph: &mut Builder) {
         for list in &self.keys {
             let mut readers: Vec<Vec<u32>> = vec![Vec::new(); list.order.len() + 1];
             for (reader, read) in &list.reads {
@@ -245,55 +245,60 @@ impl<'t, 'h> Lists<'t, 'h> {
                     readers[0].push(*reader);
                     continue;
                 };
-                let Some(append) = list.append(last) else { continue };
-                if let Some(writer) = self.possible(Some(append.txn)) {
-                    graph.edge(writer, *reader, WR);
+                let Some(append) = list.find_append(last) else { continue };
+                if let Some(writer) = self.unless_aborted(Some(append.txn)) {
+                    graph.add_edge(writer, *reader, WR);
                 }
                 // a read in another order, or one that shows an element twice, did not miss what this one has next
-                let ends_there = |place: &u32| *place as usize + 1 == read.len() && list.longest.starts_with(read);
-                if let Some(place) = append.place.filter(ends_there) {
-                    readers[place as usize + 1].push(*reader);
+                let is_prefix_ending_at =
+                    |position: &u32| *position as usize + 1 == read.len() && list.longest.starts_with(read);
+                if let Some(position) = append.position.filter(is_prefix_ending_at) {
+                    readers[position as usize + 1].push(*reader);
                 }
             }
             let mut previous = None;
-            for (place, (_, writer)) in list.order.iter().enumerate() {
-                let writer = self.possible(*writer);
+            for (position, (_, writer)) in list.order.iter().enumerate() {
+                let writer = self.unless_aborted(*writer);
                 if let (Some(previous), Some(writer)) = (previous, writer) {
-                    graph.edge(previous, writer, WW);
+                    graph.add_edge(previous, writer, WW);
                 }
                 if let Some(writer) = writer {
-                    readers[place].iter().for_each(|reader| graph.edge(*reader, writer, RW));
+                    readers[position].iter().for_each(|reader| graph.add_edge(*reader, writer, RW));
                 }
                 previous = writer;
             }
             // what nobody read comes after all that somebody read
-            let unread = list.appends.iter().filter(|append| append.place.is_none());
-            let unread: Vec<u32> = unread.filter_map(|append| self.possible(Some(append.txn))).collect();
+            let unread = list.appends.iter().filter(|append| append.position.is_none());
+            let unread: Vec<u32> = unread.filter_map(|append| self.unless_aborted(Some(append.txn))).collect();
             if let Some(previous) = previous {
                 for writer in &unread {
-                    graph.edge(previous, *writer, WW);
+                    graph.add_edge(previous, *writer, WW);
                 }
             }
-            graph.fan(&readers[list.order.len()], &unread, RW);
+            graph.connect_all(&readers[list.order.len()], &unread, RW);
         }
     }
 
     /// Looks for reads of one append of a transaction, and of another list without what the same transaction appended to it.
-    fn fractured(&self, analysis: &mut Analysis, findings: &mut Vec<Finding>) {
-        for (reader, _) in self.txns.fates().filter(|(_, fate)| *fate == Fate::Committed) {
-            let first = self.outside(reader);
-            for (key, read) in &first {
-                let Some(end) = read.last().and_then(|last| self.keys[*key as usize].append(last)) else { continue };
-                let Some(author) = self.possible(Some(end.txn)).filter(|author| *author != reader) else { continue };
+    fn find_fractured_reads(&self, analysis: &mut Analysis, findings: &mut Vec<Finding>) {
+        for (reader, _) in self.txns.outcomes().filter(|(_, outcome)| *outcome == TxnOutcome::Committed) {
+            let external_reads = self.external_reads(reader);
+            for (key, read) in &external_reads {
+                let Some(last_append) = read.last().and_then(|last| self.keys[*key as usize].find_append(last)) else {
+                    continue;
+                };
+                let Some(writer) = self.unless_aborted(Some(last_append.txn)).filter(|writer| *writer != reader) else {
+                    continue;
+                };
                 let missed = |mop: &&Mop<'h>| {
                     let longest = self.keys[mop.key as usize].longest;
-                    let other = first.get(&mop.key).filter(|other| mop.write && longest.starts_with(other));
+                    let other = external_reads.get(&mop.key).filter(|other| mop.is_write && longest.starts_with(other));
                     other.is_some_and(|other| !other.contains(mop.value))
                 };
-                if let Some(missed) = self.txns.mops(author).iter().find(missed) {
+                if let Some(missed) = self.txns.mops(writer).iter().find(missed) {
                     let anomaly = TransactionAnomaly::FracturedRead {
                         reader: self.txns.index(reader),
-                        writer: self.txns.index(author),
+                        writer: self.txns.index(writer),
                         other_key: self.key(missed.key as usize).clone(),
                         element: missed.value.clone(),
                     };
@@ -304,16 +309,16 @@ impl<'t, 'h> Lists<'t, 'h> {
     }
 
     /// What a transaction read of each list before it appended to it.
-    fn outside(&self, txn: u32) -> BTreeMap<u32, &'h [Value]> {
-        let (mut first, mut own) = (BTreeMap::new(), BTreeSet::new());
+    fn external_reads(&self, txn: u32) -> BTreeMap<u32, &'h [Value]> {
+        let (mut reads, mut written_keys) = (BTreeMap::new(), BTreeSet::new());
         for mop in self.txns.mops(txn) {
-            if mop.write {
-                own.insert(mop.key);
-            } else if !own.contains(&mop.key) {
-                first.entry(mop.key).or_insert_with(|| elements(mop));
+            if mop.is_write {
+                written_keys.insert(mop.key);
+            } else if !written_keys.contains(&mop.key) {
+                reads.entry(mop.key).or_insert_with(|| elements(mop));
             }
         }
-        first
+        reads
     }
 
     /// Why one transaction precedes another, in words.
@@ -321,31 +326,36 @@ impl<'t, 'h> Lists<'t, 'h> {
         let (a, b) = (self.txns.index(step.from), self.txns.index(step.to));
         for mop in self.txns.mops(step.to) {
             let (list, key) = (&self.keys[mop.key as usize], self.key(mop.key as usize));
-            let end = mop.list().last().filter(|_| step.kind == WR && !mop.write);
-            if let Some(last) = end.filter(|last| list.append(last).is_some_and(|w| w.txn == step.from)) {
+            let last_element = mop.list().last().filter(|_| step.kind == WR && !mop.is_write);
+            if let Some(last) = last_element.filter(|last| list.find_append(last).is_some_and(|w| w.txn == step.from)) {
                 return format!("#{b} read {} from {key}, and #{a} appended the last element, {last}", mop.value);
             }
-            if step.kind == WR || !mop.write {
+            if step.kind == WR || !mop.is_write {
                 continue;
             }
-            let shown = list.append(mop.value).and_then(|append| append.place);
-            let place = shown.map_or(list.order.len(), |place| place as usize);
-            let before = place.checked_sub(1).map(|place| list.order[place]);
-            if let (WW, Some((element, _))) = (step.kind, before.filter(|b| b.1 == Some(step.from))) {
+            let known_position = list.find_append(mop.value).and_then(|append| append.position);
+            let position = known_position.map_or(list.order.len(), |position| position as usize);
+            let predecessor = position.checked_sub(1).map(|position| list.order[position]);
+            if let (WW, Some((element, _))) = (step.kind, predecessor.filter(|b| b.1 == Some(step.from))) {
                 let value = mop.value;
-                return match shown {
+                return match known_position {
                     Some(_) => format!("reads show that #{b} appended {value} to {key} after #{a} appended {element}"),
                     None => format!(
                         "no read of {key} includes #{b}'s {value}, which therefore comes after #{a}'s {element}"
                     ),
                 };
             }
-            let read = |read: &&Mop| !read.write && read.key == mop.key && read.list().last() == before.map(|b| b.0);
+            let read =
+                |read: &&Mop| !read.is_write && read.key == mop.key && read.list().last() == predecessor.map(|b| b.0);
             if let (RW, Some(read)) = (step.kind, self.txns.mops(step.from).iter().find(read)) {
-                let seen = if read.list().is_empty() { "as empty".to_owned() } else { format!("as {}", read.value) };
+                let observed_text =
+                    if read.list().is_empty() { "as empty".to_owned() } else { format!("as {}", read.value) };
                 // Of several appends that no read shows, nobody knows which was the next one.
-                let when = if shown.is_some() { " next" } else { "" };
-                return format!("#{a} read {key} {seen}, without {}, which #{b} appended{when}", mop.value);
+                let next_suffix = if known_position.is_some() { " next" } else { "" };
+                return format!(
+                    "#{a} read {key} {observed_text}, without {}, which #{b} appended{next_suffix}",
+                    mop.value
+                );
             }
         }
         format!("#{b} depends on #{a}")
@@ -357,7 +367,7 @@ fn elements<'h>(mop: &Mop<'h>) -> &'h [Value] {
 }
 
 /// Evidence about single reads and writes of a key.
-pub(crate) fn case(key: &Value, summary: String, mut operations: Vec<u64>, culprit: u64) -> Evidence {
+pub(crate) fn key_evidence(key: &Value, summary: String, mut operations: Vec<u64>, culprit: u64) -> Evidence {
     operations.sort_unstable();
     operations.dedup();
     Evidence { summary, operations, culprit: Some(culprit), key: key.to_string(), ..Evidence::default() }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use hashbrown::HashMap;
 
-use super::graph::{Builder, PROCESS, RW, WR, WW, Walk};
+use super::graph::{Builder, PROCESS, RW, Traversal, WR, WW};
 use crate::compact::HistorySize;
 use crate::hash::BuildWordHasher;
 
@@ -15,9 +15,9 @@ pub struct Appends {
     txns: Vec<Txn>,
     steps: Vec<Step>,
     /// The numbers of the lists, and the longest read of each.
-    numbers: HashMap<i64, u32, BuildWordHasher>,
+    list_ids: HashMap<i64, u32, BuildWordHasher>,
     lists: Vec<Vec<i64>>,
-    elements: usize,
+    element_count: usize,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -26,23 +26,23 @@ struct Txn {
     invoked_at: u32,
     completed_at: u32,
     /// Where its steps begin.
-    begin: u32,
+    first_step: u32,
 }
 
 #[derive(Clone, Copy, Debug)]
 struct Step {
     list: u32,
-    what: What,
+    kind: StepKind,
 }
 
 #[derive(Clone, Copy, Debug)]
-enum What {
+enum StepKind {
     Append(i64),
     /// So many elements were read.
     Read(u32),
 }
 
-fn small(n: usize) -> u32 {
+fn to_u32(n: usize) -> u32 {
     u32::try_from(n).expect("a history in memory has fewer than 2^32 events")
 }
 
@@ -50,7 +50,7 @@ fn small(n: usize) -> u32 {
 #[derive(Default)]
 struct List {
     /// The elements in order, each with its place.
-    places: Vec<(i64, u32)>,
+    positions: Vec<(i64, u32)>,
     writers: Vec<Option<u32>>,
     /// What nobody read, with who appended it.
     unread: Vec<(i64, u32)>,
@@ -59,42 +59,42 @@ struct List {
 }
 
 impl Appends {
-    pub(crate) fn bytes(&self) -> usize {
-        let steps = self.txns.len() * size_of::<Txn>() + self.steps.len() * size_of::<Step>();
-        steps + self.elements * size_of::<i64>() + self.lists.len() * 64
+    pub(crate) fn size_bytes(&self) -> usize {
+        let txn_bytes = self.txns.len() * size_of::<Txn>() + self.steps.len() * size_of::<Step>();
+        txn_bytes + self.element_count * size_of::<i64>() + self.lists.len() * 64
     }
 
     /// Begins a transaction; its steps come next. Positions are those of its events.
     pub(crate) fn begin(&mut self, process: u32, invoked_at: u32, completed_at: u32) {
-        self.txns.push(Txn { process, invoked_at, completed_at, begin: small(self.steps.len()) });
+        self.txns.push(Txn { process, invoked_at, completed_at, first_step: to_u32(self.steps.len()) });
     }
 
-    fn list(&mut self, key: i64) -> u32 {
-        let next = small(self.lists.len());
-        let number = *self.numbers.entry(key).or_insert(next);
-        if number == next {
+    fn intern_list(&mut self, key: i64) -> u32 {
+        let next_id = to_u32(self.lists.len());
+        let list_id = *self.list_ids.entry(key).or_insert(next_id);
+        if list_id == next_id {
             self.lists.push(Vec::new());
         }
-        number
+        list_id
     }
 
     pub(crate) fn append(&mut self, key: i64, element: i64) {
-        let list = self.list(key);
-        self.steps.push(Step { list, what: What::Append(element) });
+        let list = self.intern_list(key);
+        self.steps.push(Step { list, kind: StepKind::Append(element) });
     }
 
     /// Notes a read; `None` if it shows another order than those before.
-    pub(crate) fn read(&mut self, key: i64, shown: &[i64]) -> Option<()> {
-        let list = self.list(key);
+    pub(crate) fn read(&mut self, key: i64, elements: &[i64]) -> Option<()> {
+        let list = self.intern_list(key);
         let longest = &mut self.lists[list as usize];
-        if shown.len() > longest.len() {
-            shown.starts_with(longest).then_some(())?;
-            self.elements += shown.len() - longest.len();
-            longest.extend_from_slice(&shown[longest.len()..]);
-        } else if !longest.starts_with(shown) {
+        if elements.len() > longest.len() {
+            elements.starts_with(longest).then_some(())?;
+            self.element_count += elements.len() - longest.len();
+            longest.extend_from_slice(&elements[longest.len()..]);
+        } else if !longest.starts_with(elements) {
             return None;
         }
-        self.steps.push(Step { list, what: What::Read(small(shown.len())) });
+        self.steps.push(Step { list, kind: StepKind::Read(to_u32(elements.len())) });
         Some(())
     }
 
@@ -107,136 +107,138 @@ impl Appends {
     }
 
     fn steps(&self, txn: usize) -> &[Step] {
-        let end = self.txns.get(txn + 1).map_or(self.steps.len(), |next| next.begin as usize);
-        &self.steps[self.txns[txn].begin as usize..end]
+        let end = self.txns.get(txn + 1).map_or(self.steps.len(), |next| next.first_step as usize);
+        &self.steps[self.txns[txn].first_step as usize..end]
     }
 
     /// The lists of all transactions that contradict themselves or each other: whoever leaves out the others finds the same
     /// contradictions, for what lies on a cycle touches no other list. None if one order of whole transactions that keeps real time
     /// explains every read. `None` where that is not known, or where nothing was read.
-    pub fn contradictory(self) -> Option<BTreeSet<i64>> {
+    pub fn anomalous_keys(self) -> Option<BTreeSet<i64>> {
         // answers may come in another order than questions
-        let is_any_read = self.steps.iter().any(|step| matches!(step.what, What::Read(_)));
-        let lists = self.writers().filter(|_| is_any_read)?;
+        let has_reads = self.steps.iter().any(|step| matches!(step.kind, StepKind::Read(_)));
+        let lists = self.index_lists().filter(|_| has_reads)?;
         let mut suspects: Vec<usize> = (0..self.txns.len()).filter(|txn| !self.is_consistent(*txn, &lists)).collect();
         let mut graph = Builder::new(self.txns.len());
         for list in lists {
-            list.edges(&mut graph);
+            list.add_edges(&mut graph);
         }
-        let mut last: HashMap<u32, u32, BuildWordHasher> = HashMap::default();
-        let mut marks = Vec::with_capacity(2 * self.txns.len());
-        for (number, txn) in (0..).zip(&self.txns) {
-            if let Some(before) = last.insert(txn.process, number) {
-                graph.edge(before, number, PROCESS);
+        let mut last_txn_by_process: HashMap<u32, u32, BuildWordHasher> = HashMap::default();
+        let mut events = Vec::with_capacity(2 * self.txns.len());
+        for (txn_id, txn) in (0..).zip(&self.txns) {
+            if let Some(previous) = last_txn_by_process.insert(txn.process, txn_id) {
+                graph.add_edge(previous, txn_id, PROCESS);
             }
-            marks.extend([(txn.invoked_at as usize, number, false), (txn.completed_at as usize, number, true)]);
+            events.extend([(txn.invoked_at as usize, txn_id, false), (txn.completed_at as usize, txn_id, true)]);
         }
-        graph.real_time(marks);
-        let (component, sizes) = graph.build().components(Walk { mask: u8::MAX, apart: false });
+        graph.add_real_time_edges(events);
+        let (component, sizes) = graph.build().components(Traversal { mask: u8::MAX, no_adjacent_rw: false });
         suspects.extend((0..self.txns.len()).filter(|txn| sizes[component[*txn] as usize] > 1));
         let lists: BTreeSet<u32> = suspects.into_iter().flat_map(|txn| self.steps(txn)).map(|step| step.list).collect();
-        Some(self.numbers.iter().filter(|(_, list)| lists.contains(list)).map(|(key, _)| *key).collect())
+        Some(self.list_ids.iter().filter(|(_, list)| lists.contains(list)).map(|(key, _)| *key).collect())
     }
 
     /// The lists with who appended and read what; `None` where an element is there twice, or from nowhere.
-    fn writers(&self) -> Option<Vec<List>> {
+    fn index_lists(&self) -> Option<Vec<List>> {
         let mut lists: Vec<List> = self
             .lists
             .iter()
             .map(|order| {
-                let mut places: Vec<(i64, u32)> = order.iter().copied().zip(0..).collect();
-                places.sort_unstable();
-                List { places, writers: vec![None; order.len()], ..List::default() }
+                let mut positions: Vec<(i64, u32)> = order.iter().copied().zip(0..).collect();
+                positions.sort_unstable();
+                List { positions, writers: vec![None; order.len()], ..List::default() }
             })
             .collect();
         for txn in 0..self.txns.len() {
             for step in self.steps(txn) {
                 let list = &mut lists[step.list as usize];
-                match step.what {
-                    What::Append(element) => match list.place(element) {
-                        Some(place) => {
-                            list.writers[place].replace(small(txn)).is_none().then_some(())?;
+                match step.kind {
+                    StepKind::Append(element) => match list.position_of(element) {
+                        Some(position) => {
+                            list.writers[position].replace(to_u32(txn)).is_none().then_some(())?;
                         }
-                        None => list.unread.push((element, small(txn))),
+                        None => list.unread.push((element, to_u32(txn))),
                     },
-                    What::Read(length) => list.readers.push((length, small(txn))),
+                    StepKind::Read(length) => list.readers.push((length, to_u32(txn))),
                 }
             }
         }
-        let is_once = |elements: &[(i64, u32)]| elements.windows(2).all(|two| two[0].0 != two[1].0);
-        let is_whole =
-            |list: &List| list.writers.iter().all(Option::is_some) && is_once(&list.places) && is_once(&list.unread);
+        let all_unique = |elements: &[(i64, u32)]| elements.windows(2).all(|pair| pair[0].0 != pair[1].0);
+        let is_well_formed = |list: &List| {
+            list.writers.iter().all(Option::is_some) && all_unique(&list.positions) && all_unique(&list.unread)
+        };
         for list in &mut lists {
             list.unread.sort_unstable();
         }
-        lists.iter().all(is_whole).then_some(lists)
+        lists.iter().all(is_well_formed).then_some(lists)
     }
 
     /// Whether a transaction reads what follows from its own steps, and nobody's work by half.
     fn is_consistent(&self, txn: usize, lists: &[List]) -> bool {
         let steps = self.steps(txn);
-        steps.iter().enumerate().all(|(at, step)| {
-            let What::Read(length) = step.what else { return true };
+        steps.iter().enumerate().all(|(index, step)| {
+            let StepKind::Read(length) = step.kind else { return true };
             let (list, length) = (&lists[step.list as usize], length as usize);
-            let before = || steps[..at].iter().rev().filter(|other| other.list == step.list);
-            let own = before().take_while(|other| matches!(other.what, What::Append(_)));
-            let own: Vec<i64> =
-                own.map(|other| if let What::Append(element) = other.what { element } else { 0 }).collect();
+            let earlier_steps = || steps[..index].iter().rev().filter(|other| other.list == step.list);
+            let own_appends = earlier_steps().take_while(|other| matches!(other.kind, StepKind::Append(_)));
+            let own_appends: Vec<i64> =
+                own_appends.map(|other| if let StepKind::Append(element) = other.kind { element } else { 0 }).collect();
             let order = &self.lists[step.list as usize];
-            let Some(rest) = length.checked_sub(own.len()) else { return false };
-            let is_last_read = before().find_map(|other| match other.what {
-                What::Read(length) => Some(length as usize == rest),
-                What::Append(_) => None,
+            let Some(prefix_len) = length.checked_sub(own_appends.len()) else { return false };
+            let matches_previous_read = earlier_steps().find_map(|other| match other.kind {
+                StepKind::Read(length) => Some(length as usize == prefix_len),
+                StepKind::Append(_) => None,
             });
             // what another transaction appended last there must be all of its work
-            let is_half = length > 0 && length < order.len() && list.writers[length - 1] == list.writers[length];
-            let is_own = length > 0 && list.writers[length - 1] == Some(small(txn));
+            let is_intermediate =
+                length > 0 && length < order.len() && list.writers[length - 1] == list.writers[length];
+            let ends_with_own_append = length > 0 && list.writers[length - 1] == Some(to_u32(txn));
             // its own element, which it appends only later
-            let is_early = is_own && own.is_empty() && is_last_read.is_none();
-            !is_early
-                && is_last_read.unwrap_or(true)
-                && order[rest..length].iter().eq(own.iter().rev())
-                && (is_own || !is_half && !list.is_cut_off(length))
+            let is_future_read = ends_with_own_append && own_appends.is_empty() && matches_previous_read.is_none();
+            !is_future_read
+                && matches_previous_read.unwrap_or(true)
+                && order[prefix_len..length].iter().eq(own_appends.iter().rev())
+                && (ends_with_own_append || !is_intermediate && !list.last_writer_has_unread_append(length))
         })
     }
 }
 
 impl List {
-    fn place(&self, element: i64) -> Option<usize> {
-        let at = self.places.partition_point(|(other, _)| *other < element);
-        self.places.get(at).filter(|(other, _)| *other == element).map(|(_, place)| *place as usize)
+    fn position_of(&self, element: i64) -> Option<usize> {
+        let index = self.positions.partition_point(|(other, _)| *other < element);
+        self.positions.get(index).filter(|(other, _)| *other == element).map(|(_, position)| *position as usize)
     }
 
     /// Whether the writer of the last of so many elements also appended what nobody read.
-    fn is_cut_off(&self, length: usize) -> bool {
+    fn last_writer_has_unread_append(&self, length: usize) -> bool {
         length == self.writers.len()
             && length > 0
             && self.unread.iter().any(|(_, txn)| Some(*txn) == self.writers[length - 1])
     }
 
-    fn edges(mut self, graph: &mut Builder) {
+    fn add_edges(mut self, graph: &mut Builder) {
         self.readers.sort_unstable();
         let writers: Vec<u32> = self.writers.into_iter().flatten().collect();
-        for two in writers.windows(2) {
-            graph.edge(two[0], two[1], WW);
+        for pair in writers.windows(2) {
+            graph.add_edge(pair[0], pair[1], WW);
         }
         for (length, reader) in &self.readers {
             let length = *length as usize;
-            if let Some(author) = length.checked_sub(1).map(|last| writers[last]) {
-                graph.edge(author, *reader, WR);
+            if let Some(writer) = length.checked_sub(1).map(|last| writers[last]) {
+                graph.add_edge(writer, *reader, WR);
             }
             if let Some(next) = writers.get(length) {
-                graph.edge(*reader, *next, RW);
+                graph.add_edge(*reader, *next, RW);
             }
         }
         if let Some(last) = writers.last() {
             for (_, txn) in &self.unread {
-                graph.edge(*last, *txn, WW);
+                graph.add_edge(*last, *txn, WW);
             }
         }
-        let complete = self.readers.iter().filter(|(length, _)| *length as usize == writers.len());
-        let complete: Vec<u32> = complete.map(|(_, reader)| *reader).collect();
+        let full_readers = self.readers.iter().filter(|(length, _)| *length as usize == writers.len());
+        let full_readers: Vec<u32> = full_readers.map(|(_, reader)| *reader).collect();
         let unread: Vec<u32> = self.unread.iter().map(|(_, txn)| *txn).collect();
-        graph.fan(&complete, &unread, RW);
+        graph.connect_all(&full_readers, &unread, RW);
     }
 }

@@ -18,7 +18,7 @@ pub struct Bank {
 }
 
 /// As many accounts can be described by their first and last.
-const MOST_ACCOUNTS: i64 = 1_000_000;
+const MAX_ACCOUNTS: i64 = 1_000_000;
 
 /// What a snapshot shows.
 #[derive(Default)]
@@ -26,23 +26,23 @@ struct Snapshot<'h> {
     accounts: BTreeSet<&'h Value>,
     total: i128,
     /// The first account below zero, with its balance.
-    negative: Option<(&'h Value, i64)>,
+    first_negative: Option<(&'h Value, i64)>,
     /// The first account without a balance.
-    empty: Option<&'h Value>,
+    first_nil_account: Option<&'h Value>,
 }
 
 impl<'h> Snapshot<'h> {
     /// Reads an answer; the `Err` says why it is no snapshot.
-    fn of(answer: &'h Value) -> Result<Snapshot<'h>, String> {
+    fn parse(response: &'h Value) -> Result<Snapshot<'h>, String> {
         let mut snapshot = Snapshot::default();
-        for (account, balance) in answer.as_map().ok_or_else(|| format!("{answer} is not a map of balances"))? {
+        for (account, balance) in response.as_map().ok_or_else(|| format!("{response} is not a map of balances"))? {
             snapshot.accounts.insert(account);
             match balance {
-                Value::Nil => snapshot.empty = snapshot.empty.or(Some(account)),
+                Value::Nil => snapshot.first_nil_account = snapshot.first_nil_account.or(Some(account)),
                 Value::Int(balance) => {
                     snapshot.total += i128::from(*balance);
                     let negative = (*balance < 0).then_some((account, *balance));
-                    snapshot.negative = snapshot.negative.or(negative);
+                    snapshot.first_negative = snapshot.first_negative.or(negative);
                 }
                 other => return Err(format!("account {account} holds {other}, which is not an integer")),
             }
@@ -55,14 +55,14 @@ impl<'h> Snapshot<'h> {
 struct Expected<'h> {
     total: i128,
     /// The snapshot that shows it, where it was not given.
-    shown_by: Option<u64>,
+    established_by: Option<u64>,
     accounts: BTreeSet<&'h Value>,
 }
 
 impl Bank {
     /// The bank of a description as it is published: nothing, a total, or `{:total-amount 100, :accounts 0..9,
     /// :negative-balances? true}`. `None` if it is none of these.
-    pub(crate) fn described(text: &str) -> Option<Bank> {
+    pub(crate) fn from_description(text: &str) -> Option<Bank> {
         let mut bank = Bank::default();
         let text = text.trim();
         if matches!(text, "" | "nil") {
@@ -81,10 +81,12 @@ impl Bank {
                 ":accounts" => {
                     let (first, last) = value.split_once("..")?;
                     let (first, last): (i64, i64) = (first.parse().ok()?, last.parse().ok()?);
-                    let few = last.checked_sub(first).is_some_and(|size| size < MOST_ACCOUNTS);
+                    let is_within_limit = last.checked_sub(first).is_some_and(|size| size < MAX_ACCOUNTS);
                     // JSON has no keys but strings
-                    let both = |account: i64| [Value::Int(account), Value::from(account.to_string().as_str())];
-                    bank.accounts = Some(few.then(|| (first..=last).flat_map(both).collect())?);
+                    let int_and_string_keys =
+                        |account: i64| [Value::Int(account), Value::from(account.to_string().as_str())];
+                    bank.accounts =
+                        Some(is_within_limit.then(|| (first..=last).flat_map(int_and_string_keys).collect())?);
                 }
                 _ => return None,
             }
@@ -93,19 +95,30 @@ impl Bank {
     }
 
     /// The worst that is wrong with a snapshot: its name, and the sentence.
-    fn contradiction(&self, at: u64, shown: &Snapshot<'_>, expected: &Expected<'_>) -> Option<(&'static str, String)> {
-        let total = shown.total;
-        if let Some(account) = shown.accounts.difference(&expected.accounts).next() {
-            let summary = format!("snapshot #{at} includes account {account}, which does not exist");
+    fn find_anomaly(
+        &self,
+        read_index: u64,
+        snapshot: &Snapshot<'_>,
+        expected: &Expected<'_>,
+    ) -> Option<(&'static str, String)> {
+        let total = snapshot.total;
+        if let Some(account) = snapshot.accounts.difference(&expected.accounts).next() {
+            let summary = format!("snapshot #{read_index} includes account {account}, which does not exist");
             Some(("unexpected-key", summary))
-        } else if let Some(account) = shown.empty {
-            Some(("nil-balance", format!("snapshot #{at} has no balance for account {account}")))
+        } else if let Some(account) = snapshot.first_nil_account {
+            Some(("nil-balance", format!("snapshot #{read_index} has no balance for account {account}")))
         } else if total != expected.total {
-            let since = expected.shown_by.map_or_else(String::new, |first| format!(" seen in #{first}"));
-            Some(("wrong-total", format!("snapshot #{at} totals {total} instead of {}{since}", expected.total)))
+            let source_note = expected.established_by.map_or_else(String::new, |first| format!(" seen in #{first}"));
+            Some((
+                "wrong-total",
+                format!("snapshot #{read_index} totals {total} instead of {}{source_note}", expected.total),
+            ))
         } else {
-            let (account, balance) = shown.negative.filter(|_| !self.allow_negative)?;
-            Some(("negative-value", format!("snapshot #{at} has the negative balance {balance} in account {account}")))
+            let (account, balance) = snapshot.first_negative.filter(|_| !self.allow_negative)?;
+            Some((
+                "negative-value",
+                format!("snapshot #{read_index} has the negative balance {balance} in account {account}"),
+            ))
         }
     }
 }
@@ -116,40 +129,42 @@ impl Checker for Bank {
     }
 
     fn check(&self, history: &History) -> Verdict {
-        let given = self.accounts.as_ref().map(|accounts| accounts.iter().collect());
+        let configured_accounts = self.accounts.as_ref().map(|accounts| accounts.iter().collect());
         let operations = match history.operations() {
             Ok(operations) => operations,
-            Err(unpaired) => return unpaired.into(),
+            Err(error) => return error.into(),
         };
-        let (mut expected, mut all, mut reads, mut unreadable) = (None, Vec::new(), 0, None);
-        let reads_of = operations.iter().filter(|operation| operation.f() == "read");
-        let answers: Vec<(u64, Cow<'_, Value>)> = reads_of
+        let (mut expected, mut violations, mut snapshot_count, mut parse_error) = (None, Vec::new(), 0, None);
+        let read_operations = operations.iter().filter(|operation| operation.f() == "read");
+        let responses: Vec<(u64, Cow<'_, Value>)> = read_operations
             .filter_map(|operation| match operation.outcome() {
-                Outcome::Ok(answer) => Some((operation.index(), by_account(answer))),
+                Outcome::Ok(response) => Some((operation.index(), balances_by_account(response))),
                 Outcome::Fail | Outcome::Info => None,
             })
             .collect();
-        for (at, answer) in &answers {
-            let at = *at;
-            let snapshot = match Snapshot::of(answer) {
+        for (read_index, response) in &responses {
+            let read_index = *read_index;
+            let snapshot = match Snapshot::parse(response) {
                 Ok(snapshot) => snapshot,
-                Err(why) => {
-                    unreadable = unreadable.or(Some(format!("read #{at}: {why}")));
+                Err(reason) => {
+                    parse_error = parse_error.or(Some(format!("read #{read_index}: {reason}")));
                     continue;
                 }
             };
-            reads += 1;
+            snapshot_count += 1;
             let expected = expected.get_or_insert_with(|| Expected {
                 total: self.total.map_or(snapshot.total, i128::from),
-                shown_by: self.total.is_none().then_some(at),
-                accounts: given.clone().unwrap_or_else(|| snapshot.accounts.clone()),
+                established_by: self.total.is_none().then_some(read_index),
+                accounts: configured_accounts.clone().unwrap_or_else(|| snapshot.accounts.clone()),
             });
-            if let Some((anomaly, summary)) = self.contradiction(at, &snapshot, expected) {
-                let first = expected.shown_by.filter(|first| anomaly == "wrong-total" && *first != at);
-                all.push(evidence(anomaly, summary, first, at, answer));
+            if let Some((anomaly, summary)) = self.find_anomaly(read_index, &snapshot, expected) {
+                let baseline_read = expected
+                    .established_by
+                    .filter(|baseline_read| anomaly == "wrong-total" && *baseline_read != read_index);
+                violations.push(evidence(anomaly, summary, baseline_read, read_index, response));
             }
         }
-        Verdict::found(all, unreadable, || match reads {
+        Verdict::from_violations(violations, parse_error, || match snapshot_count {
             0 => Verdict::vacuous("no snapshot was read"),
             _ => Verdict::VALID,
         })
@@ -157,20 +172,20 @@ impl Checker for Bank {
 }
 
 /// Balances in a list are those of the accounts 0, 1, 2, …
-fn by_account(answer: &Value) -> Cow<'_, Value> {
-    match answer {
+fn balances_by_account(response: &Value) -> Cow<'_, Value> {
+    match response {
         Value::List(balances) => Cow::Owned(Value::map((0..).map(Value::Int).zip(balances.iter().cloned()))),
-        answer => Cow::Borrowed(answer),
+        response => Cow::Borrowed(response),
     }
 }
 
-fn evidence(anomaly: &str, summary: String, first: Option<u64>, at: u64, shown: &Value) -> Evidence {
+fn evidence(anomaly: &str, summary: String, baseline_read: Option<u64>, read_index: u64, response: &Value) -> Evidence {
     Evidence {
         anomaly: anomaly.to_owned(),
         summary,
-        operations: first.into_iter().chain([at]).collect(),
-        steps: vec![format!("#{at} returned {shown}")],
-        culprit: Some(at),
+        operations: baseline_read.into_iter().chain([read_index]).collect(),
+        steps: vec![format!("#{read_index} returned {response}")],
+        culprit: Some(read_index),
         ..Evidence::default()
     }
 }
@@ -178,18 +193,18 @@ fn evidence(anomaly: &str, summary: String, first: Option<u64>, at: u64, shown: 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::drawing::anomalies;
+    use crate::history::notation::anomalies;
 
-    const FIRST: &str = "0 invoke read\n0 ok read {a 10 b 0}\n0 invoke read\n0 ok read ";
+    const HISTORY_PREFIX: &str = "0 invoke read\n0 ok read {a 10 b 0}\n0 invoke read\n0 ok read ";
 
     #[test]
     fn every_snapshot_has_the_same_total() {
-        assert_eq!(anomalies(&Bank::default(), &format!("{FIRST}{{a 4 b 6}}")), "valid");
-        assert_eq!(anomalies(&Bank::default(), &format!("{FIRST}{{a 4 b 5}}")), "wrong-total");
-        let of_eleven = Bank { total: Some(11), ..Bank::default() };
-        assert_eq!(anomalies(&of_eleven, &format!("{FIRST}{{a 5 b 6}}")), "wrong-total");
+        assert_eq!(anomalies(&Bank::default(), &format!("{HISTORY_PREFIX}{{a 4 b 6}}")), "valid");
+        assert_eq!(anomalies(&Bank::default(), &format!("{HISTORY_PREFIX}{{a 4 b 5}}")), "wrong-total");
+        let total_of_eleven = Bank { total: Some(11), ..Bank::default() };
+        assert_eq!(anomalies(&total_of_eleven, &format!("{HISTORY_PREFIX}{{a 5 b 6}}")), "wrong-total");
         assert_eq!(anomalies(&Bank::default(), "0 invoke read\n0 info read"), "vacuous");
-        assert_eq!(anomalies(&Bank::default(), &format!("{FIRST}7")), "unknown");
+        assert_eq!(anomalies(&Bank::default(), &format!("{HISTORY_PREFIX}7")), "unknown");
         assert_eq!(
             anomalies(&Bank::default(), "0 invoke read\n0 ok read [5 5]\n0 invoke read\n0 ok read [5 4]"),
             "wrong-total"
@@ -198,34 +213,35 @@ mod tests {
             anomalies(&Bank::default(), "0 invoke read\n0 ok read [5 5]\n0 invoke read\n0 ok read [4 6]"),
             "valid"
         );
-        assert_eq!(anomalies(&Bank::default(), &format!("{FIRST}{{a 10 b nil}}")), "nil-balance");
-        assert_eq!(anomalies(&Bank::default(), &format!("{FIRST}{{a 10 c 0}}")), "unexpected-key");
-        assert_eq!(anomalies(&Bank::default(), &format!("{FIRST}{{a 10}}")), "valid");
+        assert_eq!(anomalies(&Bank::default(), &format!("{HISTORY_PREFIX}{{a 10 b nil}}")), "nil-balance");
+        assert_eq!(anomalies(&Bank::default(), &format!("{HISTORY_PREFIX}{{a 10 c 0}}")), "unexpected-key");
+        assert_eq!(anomalies(&Bank::default(), &format!("{HISTORY_PREFIX}{{a 10}}")), "valid");
     }
 
     #[test]
-    fn overdrafts_are_contradictions_unless_allowed() {
-        let lines = format!("{FIRST}{{a 11 b -1}}");
+    fn rejects_overdrafts_unless_allowed() {
+        let lines = format!("{HISTORY_PREFIX}{{a 11 b -1}}");
         assert_eq!(anomalies(&Bank::default(), &lines), "negative-value");
         assert_eq!(anomalies(&Bank { allow_negative: true, ..Bank::default() }, &lines), "valid");
     }
 
     #[test]
-    fn an_answer_that_is_no_snapshot_hides_no_wrong_one() {
-        let (wrong, unreadable) = (format!("{FIRST}{{a 4 b 5}}\n"), "1 invoke read\n1 ok read soon\n");
-        assert_eq!(anomalies(&Bank::default(), &format!("{wrong}{unreadable}")), "wrong-total");
-        assert_eq!(anomalies(&Bank::default(), &format!("{unreadable}{wrong}")), "wrong-total");
-        assert_eq!(anomalies(&Bank::default(), unreadable), "unknown");
+    fn a_malformed_response_does_not_hide_a_wrong_total() {
+        let (wrong_total, malformed) = (format!("{HISTORY_PREFIX}{{a 4 b 5}}\n"), "1 invoke read\n1 ok read soon\n");
+        assert_eq!(anomalies(&Bank::default(), &format!("{wrong_total}{malformed}")), "wrong-total");
+        assert_eq!(anomalies(&Bank::default(), &format!("{malformed}{wrong_total}")), "wrong-total");
+        assert_eq!(anomalies(&Bank::default(), malformed), "unknown");
     }
 
     #[test]
-    fn a_bank_is_described_as_it_is_published() {
-        let described =
-            |text: &str| Bank::described(text).map(|bank| anomalies(&bank, &format!("{FIRST}{{a 10 b 0}}")));
-        assert_eq!(described("10").as_deref(), Some("valid"));
-        assert_eq!(described("{:total-amount 11}").as_deref(), Some("wrong-total wrong-total"));
-        assert_eq!(described("{:total-amount 10, :accounts 0..9}").as_deref(), Some("unexpected-key unexpected-key"));
-        assert_eq!(described("{:total-amount}"), None);
-        assert_eq!(described("{:accounts 0..9999999999999}"), None);
+    fn parses_published_model_parameters() {
+        let check_with = |text: &str| {
+            Bank::from_description(text).map(|bank| anomalies(&bank, &format!("{HISTORY_PREFIX}{{a 10 b 0}}")))
+        };
+        assert_eq!(check_with("10").as_deref(), Some("valid"));
+        assert_eq!(check_with("{:total-amount 11}").as_deref(), Some("wrong-total wrong-total"));
+        assert_eq!(check_with("{:total-amount 10, :accounts 0..9}").as_deref(), Some("unexpected-key unexpected-key"));
+        assert_eq!(check_with("{:total-amount}"), None);
+        assert_eq!(check_with("{:accounts 0..9999999999999}"), None);
     }
 }

@@ -18,7 +18,7 @@ struct Writes<'h> {
     /// The acknowledged values in the order of their answers.
     acknowledged: Vec<&'h Value>,
     /// Each value's invocation, and how many were acknowledged before it.
-    begun: BTreeMap<&'h Value, (u64, usize)>,
+    invocations: BTreeMap<&'h Value, (u64, usize)>,
 }
 
 /// A read that was answered: where it was invoked, and the answer.
@@ -26,20 +26,20 @@ type Read<'h> = (u64, &'h Value);
 
 fn writes_and_reads(history: &History) -> (Writes<'_>, Vec<Read<'_>>) {
     let (mut writes, mut reads) = (Writes::default(), Vec::new());
-    let (mut open, mut asked) = (BTreeMap::<&Actor, u64>::new(), BTreeMap::<&Actor, &Value>::new());
+    let (mut pending_reads, mut pending_writes) = (BTreeMap::<&Actor, u64>::new(), BTreeMap::<&Actor, &Value>::new());
     for event in history.events.iter().filter(|event| matches!(event.process, Actor::Process(_))) {
         let Event { index, process, value, .. } = event;
         match (&*event.f, event.kind) {
             ("write", Kind::Invoke) => {
-                asked.insert(process, value);
-                writes.begun.insert(value, (*index, writes.acknowledged.len()));
+                pending_writes.insert(process, value);
+                writes.invocations.insert(value, (*index, writes.acknowledged.len()));
             }
             // an answer may leave out what it answers
             ("write", Kind::Ok) => {
-                writes.acknowledged.push(asked.remove(process).filter(|_| value.is_nil()).unwrap_or(value));
+                writes.acknowledged.push(pending_writes.remove(process).filter(|_| value.is_nil()).unwrap_or(value));
             }
-            ("read", Kind::Invoke) => drop(open.insert(process, *index)),
-            ("read", Kind::Ok) => reads.push((open.remove(process).unwrap_or(*index), value)),
+            ("read", Kind::Invoke) => drop(pending_reads.insert(process, *index)),
+            ("read", Kind::Ok) => reads.push((pending_reads.remove(process).unwrap_or(*index), value)),
             _ => {}
         }
     }
@@ -48,29 +48,33 @@ fn writes_and_reads(history: &History) -> (Writes<'_>, Vec<Read<'_>>) {
 
 impl Writes<'_> {
     /// A write that is missing in what was read, though it was acknowledged before one began that is there.
-    fn contradiction(&self, at: u64, seen: &[Value]) -> Option<Evidence> {
-        let begun = seen.iter().filter_map(|value| Some((self.begun.get(value)?, value)));
-        let (&(later, before), last) = begun.max_by_key(|((_, before), _)| *before)?;
-        let seen: BTreeSet<&Value> = seen.iter().collect();
-        let missing = self.acknowledged[..before].iter().find(|value| !seen.contains(*value))?;
-        let earlier = self.begun.get(missing).map(|(earlier, _)| *earlier);
+    fn find_reversal(&self, read_index: u64, observed_values: &[Value]) -> Option<Evidence> {
+        let observed_invocations =
+            observed_values.iter().filter_map(|value| Some((self.invocations.get(value)?, value)));
+        let (&(later_write, acknowledged_count), later_value) =
+            observed_invocations.max_by_key(|((_, acknowledged_count), _)| *acknowledged_count)?;
+        let observed_values: BTreeSet<&Value> = observed_values.iter().collect();
+        let missing = self.acknowledged[..acknowledged_count].iter().find(|value| !observed_values.contains(*value))?;
+        let earlier_write = self.invocations.get(missing).map(|(earlier_write, _)| *earlier_write);
         Some(Evidence {
             anomaly: "causal-reverse".to_owned(),
-            summary: format!("#{at} saw {last} but not {missing}, which was acknowledged before #{later} wrote {last}"),
-            operations: earlier.into_iter().chain([later, at]).collect(),
-            culprit: Some(at),
+            summary: format!(
+                "#{read_index} saw {later_value} but not {missing}, which was acknowledged before #{later_write} wrote {later_value}"
+            ),
+            operations: earlier_write.into_iter().chain([later_write, read_index]).collect(),
+            culprit: Some(read_index),
             ..Evidence::default()
         })
     }
 
-    /// Finds a value in `seen` that no operation tried to write.
-    fn unwritten(&self, at: u64, seen: &[Value]) -> Option<Evidence> {
-        let value = seen.iter().find(|value| !self.begun.contains_key(value))?;
+    /// Finds a value in `observed_values` that no operation tried to write.
+    fn find_garbage_read(&self, read_index: u64, observed_values: &[Value]) -> Option<Evidence> {
+        let value = observed_values.iter().find(|value| !self.invocations.contains_key(value))?;
         Some(Evidence {
             anomaly: "garbage-read".to_owned(),
-            summary: format!("#{at} read {value}, which was never written"),
-            operations: vec![at],
-            culprit: Some(at),
+            summary: format!("#{read_index} read {value}, which was never written"),
+            operations: vec![read_index],
+            culprit: Some(read_index),
             ..Evidence::default()
         })
     }
@@ -83,17 +87,25 @@ impl Checker for CausalReverse {
 
     fn check(&self, history: &History) -> Verdict {
         let (writes, reads) = writes_and_reads(history);
-        let (mut all, mut unreadable) = (Vec::new(), None);
+        let (mut violations, mut parse_error) = (Vec::new(), None);
         // A fragment of a history may lack the write of a value.
-        let is_complete = !writes.begun.is_empty() && history.operations().is_ok();
-        let unwritten = |at, seen| writes.unwritten(at, seen).filter(|_| is_complete);
-        for (at, answer) in &reads {
-            match answer.as_list() {
-                Some(seen) => all.extend(writes.contradiction(*at, seen).or_else(|| unwritten(*at, seen))),
-                None => drop(unreadable.get_or_insert_with(|| format!("#{at} returned {answer}, which is not a list"))),
+        let is_complete = !writes.invocations.is_empty() && history.operations().is_ok();
+        let garbage_read =
+            |read_index, observed_values| writes.find_garbage_read(read_index, observed_values).filter(|_| is_complete);
+        for (read_index, response) in &reads {
+            match response.as_list() {
+                Some(observed_values) => violations.extend(
+                    writes
+                        .find_reversal(*read_index, observed_values)
+                        .or_else(|| garbage_read(*read_index, observed_values)),
+                ),
+                None => drop(
+                    parse_error
+                        .get_or_insert_with(|| format!("#{read_index} returned {response}, which is not a list")),
+                ),
             }
         }
-        Verdict::found(all, unreadable, || {
+        Verdict::from_violations(violations, parse_error, || {
             if reads.is_empty() { Verdict::vacuous("no read succeeded") } else { Verdict::VALID }
         })
     }
@@ -102,32 +114,35 @@ impl Checker for CausalReverse {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::drawing::anomalies;
+    use crate::history::notation::anomalies;
 
-    const WRITTEN: &str = "0 invoke write 1\n0 ok write 1\n0 invoke write 2\n0 ok write 2\n";
+    const TWO_WRITES: &str = "0 invoke write 1\n0 ok write 1\n0 invoke write 2\n0 ok write 2\n";
 
-    fn check(shown: &str) -> String {
-        anomalies(&CausalReverse, &format!("{WRITTEN}1 invoke read\n1 ok read {shown}"))
+    fn check(read_result: &str) -> String {
+        anomalies(&CausalReverse, &format!("{TWO_WRITES}1 invoke read\n1 ok read {read_result}"))
     }
 
     #[test]
-    fn who_sees_a_write_sees_what_was_acknowledged_before_it_began() {
+    fn a_visible_write_requires_all_previously_acknowledged_writes() {
         assert_eq!(check("[1 2]"), "valid");
         assert_eq!(check("[1]"), "valid", "this model allows stale reads");
         assert_eq!(check("[2]"), "causal-reverse");
         assert_eq!(check("soon"), "unknown");
-        let quiet = WRITTEN.replace("ok write 1", "ok write").replace("ok write 2", "ok write");
-        assert_eq!(anomalies(&CausalReverse, &format!("{quiet}1 invoke read\n1 ok read [1 2]")), "valid");
-        assert_eq!(anomalies(&CausalReverse, &format!("{quiet}1 invoke read\n1 ok read [2]")), "causal-reverse");
-        assert_eq!(anomalies(&CausalReverse, WRITTEN), "vacuous");
+        let acks_without_values = TWO_WRITES.replace("ok write 1", "ok write").replace("ok write 2", "ok write");
+        assert_eq!(anomalies(&CausalReverse, &format!("{acks_without_values}1 invoke read\n1 ok read [1 2]")), "valid");
+        assert_eq!(
+            anomalies(&CausalReverse, &format!("{acks_without_values}1 invoke read\n1 ok read [2]")),
+            "causal-reverse"
+        );
+        assert_eq!(anomalies(&CausalReverse, TWO_WRITES), "vacuous");
     }
 
     #[test]
-    fn writes_at_the_same_time_and_lost_ones_become_visible_in_any_order() {
+    fn concurrent_and_indeterminate_writes_may_become_visible_in_any_order() {
         let read = "3 invoke read\n3 ok read [2]";
-        let together = "0 invoke write 1\n1 invoke write 2\n0 ok write 1\n1 ok write 2\n";
-        assert_eq!(anomalies(&CausalReverse, &format!("{together}{read}")), "valid");
-        let lost = WRITTEN.replace("0 ok write 1", "0 info write 1");
-        assert_eq!(anomalies(&CausalReverse, &format!("{lost}{read}")), "valid");
+        let concurrent = "0 invoke write 1\n1 invoke write 2\n0 ok write 1\n1 ok write 2\n";
+        assert_eq!(anomalies(&CausalReverse, &format!("{concurrent}{read}")), "valid");
+        let indeterminate = TWO_WRITES.replace("0 ok write 1", "0 info write 1");
+        assert_eq!(anomalies(&CausalReverse, &format!("{indeterminate}{read}")), "valid");
     }
 }

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use super::graph::{Graph, PROCESS, REALTIME, RW, Shortest, WR, WW, Walk};
+use super::graph::{Graph, PROCESS, PathFinder, REALTIME, RW, Traversal, WR, WW};
 use super::model::{Anomaly, Scope};
 
 /// One dependency between two transactions.
@@ -21,40 +21,40 @@ pub(crate) type Cycle = Vec<Dependency>;
 
 /// What was found.
 #[derive(Default)]
-pub(crate) struct Found {
-    /// The cycles of each anomaly, the shortest first, at most [`KEPT`].
+pub(crate) struct CycleSearchResult {
+    /// The cycles of each anomaly, the shortest first, at most [`MAX_EXAMPLES`].
     pub(crate) cycles: BTreeMap<Anomaly, Vec<Cycle>>,
     /// Whether the bound kept it from looking everywhere: then more kinds may be there, but never where none was found.
     pub(crate) truncated: bool,
 }
 
 /// How many cycles of an anomaly are kept.
-pub(crate) const KEPT: usize = 8;
+pub(crate) const MAX_EXAMPLES: usize = 8;
 
 /// All cycles' kinds in `graph`.
-pub(crate) fn find(graph: &Graph) -> Found {
-    let mut found = Found::default();
-    let (component, sizes) = graph.components(Walk { mask: u8::MAX, apart: false });
+pub(crate) fn find(graph: &Graph) -> CycleSearchResult {
+    let mut result = CycleSearchResult::default();
+    let (component, sizes) = graph.components(Traversal { mask: u8::MAX, no_adjacent_rw: false });
     let mut members: BTreeMap<u32, Vec<u32>> = BTreeMap::new();
-    for (node, name) in (0..).zip(&component) {
-        if sizes[*name as usize] > 1 {
-            members.entry(*name).or_default().push(node);
+    for (node, component_id) in (0..).zip(&component) {
+        if sizes[*component_id as usize] > 1 {
+            members.entry(*component_id).or_default().push(node);
         }
     }
     for nodes in members.values() {
-        let part = graph.select(nodes);
-        let mut search = Search { graph: &part, nodes, best: BTreeMap::new(), truncated: false };
-        search.all();
-        found.truncated |= search.truncated;
-        for (anomaly, cycle) in search.best {
-            found.cycles.entry(anomaly).or_default().push(cycle);
+        let subgraph = graph.subgraph(nodes);
+        let mut search = Search { graph: &subgraph, nodes, shortest_cycles: BTreeMap::new(), truncated: false };
+        search.run();
+        result.truncated |= search.truncated;
+        for (anomaly, cycle) in search.shortest_cycles {
+            result.cycles.entry(anomaly).or_default().push(cycle);
         }
     }
-    for cycles in found.cycles.values_mut() {
+    for cycles in result.cycles.values_mut() {
         crate::sort::by_key(cycles, Vec::len);
-        cycles.truncate(KEPT);
+        cycles.truncate(MAX_EXAMPLES);
     }
-    found
+    result
 }
 
 /// A short cycle, if there is any.
@@ -64,38 +64,38 @@ pub(crate) fn shortest(graph: &Graph) -> Option<Cycle> {
 
 /// How many of the writes that one read missed are looked at for walks with a single such step; walks with several are
 /// found without this bound, and rule out the same models but one.
-const HEADS: usize = 64;
+const MAX_MISSED_WRITES: usize = 64;
 
 struct Search<'g> {
     graph: &'g Graph,
     nodes: &'g [u32],
-    best: BTreeMap<Anomaly, Cycle>,
+    shortest_cycles: BTreeMap<Anomaly, Cycle>,
     truncated: bool,
 }
 
 impl Search<'_> {
-    fn all(&mut self) {
+    fn run(&mut self) {
         for (scope, order) in [(Scope::Data, 0), (Scope::Process, PROCESS), (Scope::Realtime, REALTIME)] {
-            let walk = |mask, apart| Walk { mask: mask | order, apart };
-            self.cycles(walk(WW, false), if order == 0 { WW } else { order }, Anomaly::G0(scope));
-            self.cycles(walk(WW | WR, false), WR, Anomaly::G1c(scope));
+            let walk = |mask, no_adjacent_rw| Traversal { mask: mask | order, no_adjacent_rw };
+            self.find_cycles(walk(WW, false), if order == 0 { WW } else { order }, Anomaly::G0(scope));
+            self.find_cycles(walk(WW | WR, false), WR, Anomaly::G1c(scope));
             if order != 0 {
-                self.cycles(walk(WW | WR, false), order, Anomaly::G1c(scope));
+                self.find_cycles(walk(WW | WR, false), order, Anomaly::G1c(scope));
             }
-            self.singles(walk(WW | WR, false), scope);
-            self.cycles(walk(WW | WR | RW, true), RW, Anomaly::GNonadjacent(scope));
-            self.cycles(walk(WW | WR | RW, false), RW, Anomaly::G2Item(scope));
+            self.find_single_rw_cycles(walk(WW | WR, false), scope);
+            self.find_cycles(walk(WW | WR | RW, true), RW, Anomaly::GNonadjacent(scope));
+            self.find_cycles(walk(WW | WR | RW, false), RW, Anomaly::G2Item(scope));
         }
     }
 
     /// Edges of some kind out of transactions, with their ends' places in this walk.
-    fn edges(&self, walk: Walk, kinds: u8) -> Vec<(Dependency, u32, u32)> {
+    fn edges(&self, walk: Traversal, kinds: u8) -> Vec<(Dependency, u32, u32)> {
         let mut edges = Vec::new();
-        for from in 0..self.graph.txns {
-            for (to, kind) in self.graph.out(from) {
+        for from in 0..self.graph.txn_count {
+            for (to, kind) in self.graph.outgoing(from) {
                 if kind & kinds != 0 {
                     let step = Dependency { from, to: *to, kind: *kind };
-                    edges.push((step, walk.place(from, false), walk.place(*to, *kind == RW)));
+                    edges.push((step, walk.state(from, false), walk.state(*to, *kind == RW)));
                 }
             }
         }
@@ -103,70 +103,77 @@ impl Search<'_> {
     }
 
     /// A closed walk through each edge of these kinds that lies inside a component.
-    fn cycles(&mut self, walk: Walk, kinds: u8, wanted: Anomaly) {
+    fn find_cycles(&mut self, walk: Traversal, kinds: u8, target_anomaly: Anomaly) {
         let (component, _) = self.graph.components(walk);
         let mut edges = self.edges(walk, kinds);
         edges.retain(|(_, from, to)| component[*from as usize] == component[*to as usize]);
-        self.close(walk, &edges, wanted, &component);
+        self.close_cycles(walk, &edges, target_anomaly, &component);
     }
 
     /// A closed walk through each read that missed a write and otherwise without such reads.
-    fn singles(&mut self, walk: Walk, scope: Scope) {
+    fn find_single_rw_cycles(&mut self, walk: Traversal, scope: Scope) {
         // a walk with one such edge is one without two in a row, so that only edges inside those components matter
-        let apart = Walk { mask: walk.mask | RW, apart: true };
-        let (component, _) = self.graph.components(apart);
-        let mut edges = self.edges(apart, RW);
+        let nonadjacent_walk = Traversal { mask: walk.mask | RW, no_adjacent_rw: true };
+        let (component, _) = self.graph.components(nonadjacent_walk);
+        let mut edges = self.edges(nonadjacent_walk, RW);
         edges.retain(|(_, from, to)| component[*from as usize] == component[*to as usize]);
         for (step, from, to) in &mut edges {
             (*from, *to) = (step.from, step.to);
         }
         // edges into auxiliary nodes go on as reads that missed a write until they reach a transaction
-        let mut leading = Vec::new();
+        let mut expanded_edges = Vec::new();
         for edge in edges {
-            let (heads, all) = self.heads(edge);
-            leading.extend(heads);
-            let enough = leading.len() > self.graph.len() + 200_000;
-            self.truncated |= enough || !all;
-            if enough {
+            let (targets, is_complete) = self.expand_edge(edge);
+            expanded_edges.extend(targets);
+            let is_over_budget = expanded_edges.len() > self.graph.len() + 200_000;
+            self.truncated |= is_over_budget || !is_complete;
+            if is_over_budget {
                 break;
             }
         }
-        self.close(walk, &leading, Anomaly::GSingle(scope), &[]);
+        self.close_cycles(walk, &expanded_edges, Anomaly::GSingle(scope), &[]);
     }
 
     /// The transactions that an edge leads to through auxiliary nodes, and whether these are all.
-    fn heads(&self, (step, from, to): (Dependency, u32, u32)) -> (Vec<(Dependency, u32, u32)>, bool) {
-        let (mut heads, mut open) = (Vec::new(), vec![to]);
-        while let Some(node) = open.pop() {
-            if heads.len() == HEADS {
-                return (heads, false);
+    fn expand_edge(&self, (step, from, to): (Dependency, u32, u32)) -> (Vec<(Dependency, u32, u32)>, bool) {
+        let (mut targets, mut stack) = (Vec::new(), vec![to]);
+        while let Some(node) = stack.pop() {
+            if targets.len() == MAX_MISSED_WRITES {
+                return (targets, false);
             }
-            if node < self.graph.txns {
-                heads.push((Dependency { to: node, ..step }, from, node));
+            if node < self.graph.txn_count {
+                targets.push((Dependency { to: node, ..step }, from, node));
             } else {
-                open.extend(self.graph.out(node).iter().map(|(to, _)| *to));
+                stack.extend(self.graph.outgoing(node).iter().map(|(to, _)| *to));
             }
         }
-        (heads, true)
+        (targets, true)
     }
 
-    fn close(&mut self, walk: Walk, edges: &[(Dependency, u32, u32)], wanted: Anomaly, component: &[u32]) {
+    fn close_cycles(
+        &mut self,
+        walk: Traversal,
+        edges: &[(Dependency, u32, u32)],
+        target_anomaly: Anomaly,
+        component: &[u32],
+    ) {
         let budget = self.graph.len() + 200_000;
-        let mut shortest = Shortest::new(self.graph, walk);
+        let mut path_finder = PathFinder::new(self.graph, walk);
         let mut limit = u32::MAX - 1;
         for (step, from, to) in edges {
-            if shortest.looked_at > budget {
+            if path_finder.edges_examined > budget {
                 self.truncated = true;
                 return;
             }
-            let inside = |place: u32| component.is_empty() || component[place as usize] == component[*from as usize];
-            let Some(path) = shortest.find(*to, *from, limit, inside) else { continue };
-            let cycle = self.cycle(walk, *step, &path);
+            let is_in_component =
+                |state: u32| component.is_empty() || component[state as usize] == component[*from as usize];
+            let Some(path) = path_finder.find(*to, *from, limit, is_in_component) else { continue };
+            let cycle = self.build_cycle(walk, *step, &path);
             let Some(anomaly) = classify(&cycle) else { continue };
-            if anomaly == wanted {
+            if anomaly == target_anomaly {
                 limit = limit.min(u32::try_from(cycle.len()).unwrap_or(u32::MAX).saturating_sub(2));
             }
-            let best = self.best.entry(anomaly).or_insert_with(|| cycle.clone());
+            let best = self.shortest_cycles.entry(anomaly).or_insert_with(|| cycle.clone());
             if cycle.len() < best.len() {
                 *best = cycle;
             }
@@ -174,39 +181,42 @@ impl Search<'_> {
     }
 
     /// The steps between transactions, with auxiliary nodes left out.
-    fn cycle(&self, walk: Walk, first: Dependency, path: &[(u32, u8)]) -> Cycle {
-        let name = |node: u32| self.nodes[node as usize];
+    fn build_cycle(&self, walk: Traversal, first: Dependency, path: &[(u32, u8)]) -> Cycle {
+        let original_node = |node: u32| self.nodes[node as usize];
         let mut cycle = Vec::new();
-        let mut open = first;
-        for (place, kind) in path {
-            let node = walk.node(*place);
-            if open.to < self.graph.txns {
-                cycle.push(open);
-                open = Dependency { from: open.to, to: node, kind: *kind };
+        let mut current = first;
+        for (state, kind) in path {
+            let node = walk.node(*state);
+            if current.to < self.graph.txn_count {
+                cycle.push(current);
+                current = Dependency { from: current.to, to: node, kind: *kind };
             } else {
-                open.to = node;
+                current.to = node;
             }
         }
-        cycle.push(open);
-        cycle.iter().map(|step| Dependency { from: name(step.from), to: name(step.to), ..*step }).collect()
+        cycle.push(current);
+        cycle
+            .iter()
+            .map(|step| Dependency { from: original_node(step.from), to: original_node(step.to), ..*step })
+            .collect()
     }
 }
 
 /// The anomaly that a cycle is.
 pub(crate) fn classify(cycle: &[Dependency]) -> Option<Anomaly> {
-    let has = |kind| cycle.iter().any(|step| step.kind == kind);
-    let scope = match (has(REALTIME), has(PROCESS)) {
+    let has_kind = |kind| cycle.iter().any(|step| step.kind == kind);
+    let scope = match (has_kind(REALTIME), has_kind(PROCESS)) {
         (true, _) => Scope::Realtime,
         (false, true) => Scope::Process,
         (false, false) => Scope::Data,
     };
-    let missed = |step: &Dependency| step.kind == RW;
-    let in_a_row = cycle.iter().zip(cycle.iter().cycle().skip(1)).any(|(a, b)| missed(a) && missed(b));
-    match cycle.iter().filter(|step| missed(step)).count() {
+    let is_rw = |step: &Dependency| step.kind == RW;
+    let has_adjacent_rw = cycle.iter().zip(cycle.iter().cycle().skip(1)).any(|(a, b)| is_rw(a) && is_rw(b));
+    match cycle.iter().filter(|step| is_rw(step)).count() {
         1 => Some(Anomaly::GSingle(scope)),
-        0 if has(WR) => Some(Anomaly::G1c(scope)),
-        0 => has(WW).then_some(Anomaly::G0(scope)),
-        _ if in_a_row => Some(Anomaly::G2Item(scope)),
+        0 if has_kind(WR) => Some(Anomaly::G1c(scope)),
+        0 => has_kind(WW).then_some(Anomaly::G0(scope)),
+        _ if has_adjacent_rw => Some(Anomaly::G2Item(scope)),
         _ => Some(Anomaly::GNonadjacent(scope)),
     }
 }

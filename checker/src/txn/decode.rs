@@ -7,7 +7,7 @@ use crate::{History, Operation, Outcome, Value};
 
 /// What became of a transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Fate {
+pub(crate) enum TxnOutcome {
     /// It was answered.
     Committed,
     /// It surely had no effect.
@@ -20,7 +20,7 @@ pub(crate) enum Fate {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Mop<'h> {
     /// Whether it writes or appends.
-    pub(crate) write: bool,
+    pub(crate) is_write: bool,
     /// Its key, by [`Txns::keys`].
     pub(crate) key: u32,
     /// What was written or read; a read that nobody saw the answer of is not decoded at all.
@@ -42,7 +42,7 @@ pub(crate) struct Txn {
     /// Its process.
     pub(crate) process: u64,
     /// What became of it.
-    pub(crate) fate: Fate,
+    pub(crate) outcome: TxnOutcome,
     /// Position of the invocation in the history.
     pub(crate) invoked_at: usize,
     /// Position of the answer, if it was answered.
@@ -58,19 +58,19 @@ pub(crate) struct Txns<'h> {
     /// The keys, by number.
     pub(crate) keys: Vec<&'h Value>,
     /// What a writing micro-operation is called.
-    pub(crate) write: &'static str,
+    pub(crate) write_name: &'static str,
     mops: Vec<Mop<'h>>,
 }
 
 impl<'h> Txns<'h> {
-    /// Decodes `history`, where `write` is the name of the writing micro-operation. An `Err` says which operation is no
-    /// transaction of reads and writes.
-    pub(crate) fn decode(history: &'h History, write: &'static str) -> Result<Txns<'h>, String> {
+    /// Decodes `history`, where `write_name` is the name of the writing micro-operation. An `Err` says which operation
+    /// is no transaction of reads and writes.
+    pub(crate) fn decode(history: &'h History, write_name: &'static str) -> Result<Txns<'h>, String> {
         let operations = history.operations().map_err(|error| error.to_string())?;
-        let mut txns = Txns { write, ..Txns::default() };
+        let mut txns = Txns { write_name, ..Txns::default() };
         let mut keys = BTreeMap::new();
         for operation in &operations {
-            txns.push(operation, write, &mut keys)?;
+            txns.push(operation, write_name, &mut keys)?;
         }
         Ok(txns)
     }
@@ -78,15 +78,17 @@ impl<'h> Txns<'h> {
     fn push(
         &mut self,
         operation: &Operation<'h>,
-        write: &str,
+        write_name: &str,
         keys: &mut BTreeMap<&'h Value, u32>,
     ) -> Result<(), String> {
-        let (fate, value) = match operation.outcome() {
+        let (outcome, value) = match operation.outcome() {
             // a refusal says that the transaction did not happen, and a transaction has no single state to show
-            Outcome::Ok(answer) if answer.as_refused().is_some() => (Fate::Aborted, &operation.invocation.value),
-            Outcome::Ok(answer) => (Fate::Committed, answer),
-            Outcome::Fail => (Fate::Aborted, &operation.invocation.value),
-            Outcome::Info => (Fate::Indeterminate, &operation.invocation.value),
+            Outcome::Ok(response) if response.as_refused().is_some() => {
+                (TxnOutcome::Aborted, &operation.invocation.value)
+            }
+            Outcome::Ok(response) => (TxnOutcome::Committed, response),
+            Outcome::Fail => (TxnOutcome::Aborted, &operation.invocation.value),
+            Outcome::Info => (TxnOutcome::Indeterminate, &operation.invocation.value),
         };
         let index = operation.index();
         let items = match value {
@@ -95,59 +97,60 @@ impl<'h> Txns<'h> {
         };
         let start = self.mops.len();
         for item in items {
-            let Some((writes, key, value)) = micro(item, write) else {
-                return Err(format!("#{index} contains {item}, which is neither [r k v] nor [{write} k v]"));
+            let Some((is_write, key, value)) = parse_mop(item, write_name) else {
+                return Err(format!("#{index} contains {item}, which is neither [r k v] nor [{write_name} k v]"));
             };
             // what a transaction without an answer read is unknown
-            if !writes && fate != Fate::Committed {
+            if !is_write && outcome != TxnOutcome::Committed {
                 continue;
             }
-            let next = u32::try_from(keys.len()).map_err(|_| "more than 2^32 keys".to_owned())?;
+            let next_key_id = u32::try_from(keys.len()).map_err(|_| "more than 2^32 keys".to_owned())?;
             let key = *keys.entry(key).or_insert_with(|| {
                 self.keys.push(key);
-                next
+                next_key_id
             });
-            self.mops.push(Mop { write: writes, key, value });
+            self.mops.push(Mop { is_write, key, value });
         }
         self.all.push(Txn {
             index,
             process: operation.process(),
-            fate,
+            outcome,
             invoked_at: operation.invoked_at,
-            completed_at: if fate == Fate::Committed { operation.completed_at } else { None },
+            completed_at: if outcome == TxnOutcome::Committed { operation.completed_at } else { None },
             mops: start..self.mops.len(),
         });
         Ok(())
     }
 
     /// No transactions yet, on these keys.
-    pub(super) fn on(keys: Vec<&'h Value>) -> Txns<'h> {
-        Txns { keys, write: "w", ..Txns::default() }
+    pub(super) fn with_keys(keys: Vec<&'h Value>) -> Txns<'h> {
+        Txns { keys, write_name: "w", ..Txns::default() }
     }
 
     /// Adds an answered transaction, which is an operation of its own in the history.
-    pub(super) fn push_answered(&mut self, process: u64, mops: impl Iterator<Item = Mop<'h>>) {
-        let (start, at) = (self.mops.len(), 2 * self.all.len());
+    pub(super) fn push_committed(&mut self, process: u64, mops: impl Iterator<Item = Mop<'h>>) {
+        let (start, position) = (self.mops.len(), 2 * self.all.len());
         self.mops.extend(mops);
         self.all.push(Txn {
-            index: at as u64,
+            index: position as u64,
             process,
-            fate: Fate::Committed,
-            invoked_at: at,
-            completed_at: Some(at + 1),
+            outcome: TxnOutcome::Committed,
+            invoked_at: position,
+            completed_at: Some(position + 1),
             mops: start..self.mops.len(),
         });
     }
 
     /// The same without what is done to some keys.
-    pub(crate) fn without(&self, keys: &BTreeSet<u32>) -> Txns<'h> {
-        let mut rest = Txns { all: self.all.clone(), keys: self.keys.clone(), write: self.write, mops: Vec::new() };
-        for txn in &mut rest.all {
-            let start = rest.mops.len();
-            rest.mops.extend(self.mops[txn.mops.clone()].iter().filter(|mop| !keys.contains(&mop.key)));
-            txn.mops = start..rest.mops.len();
+    pub(crate) fn without_keys(&self, keys: &BTreeSet<u32>) -> Txns<'h> {
+        let mut filtered =
+            Txns { all: self.all.clone(), keys: self.keys.clone(), write_name: self.write_name, mops: Vec::new() };
+        for txn in &mut filtered.all {
+            let start = filtered.mops.len();
+            filtered.mops.extend(self.mops[txn.mops.clone()].iter().filter(|mop| !keys.contains(&mop.key)));
+            txn.mops = start..filtered.mops.len();
         }
-        rest
+        filtered
     }
 
     /// The micro-operations of a transaction, in order.
@@ -156,13 +159,13 @@ impl<'h> Txns<'h> {
     }
 
     /// The numbers of the transactions, with what became of them.
-    pub(crate) fn fates(&self) -> impl Iterator<Item = (u32, Fate)> + '_ {
-        (0..).zip(self.all.iter().map(|txn| txn.fate))
+    pub(crate) fn outcomes(&self) -> impl Iterator<Item = (u32, TxnOutcome)> + '_ {
+        (0..).zip(self.all.iter().map(|txn| txn.outcome))
     }
 
     /// What became of one.
-    pub(crate) fn fate(&self, txn: u32) -> Fate {
-        self.all[txn as usize].fate
+    pub(crate) fn outcome(&self, txn: u32) -> TxnOutcome {
+        self.all[txn as usize].outcome
     }
 
     /// The index by which evidence names it.
@@ -171,18 +174,18 @@ impl<'h> Txns<'h> {
     }
 
     /// Whether any answered transaction reads.
-    pub(crate) fn any_read(&self) -> bool {
-        self.mops.iter().any(|mop| !mop.write)
+    pub(crate) fn has_reads(&self) -> bool {
+        self.mops.iter().any(|mop| !mop.is_write)
     }
 }
 
-fn micro<'h>(item: &'h Value, write: &str) -> Option<(bool, &'h Value, &'h Value)> {
+fn parse_mop<'h>(item: &'h Value, write_name: &str) -> Option<(bool, &'h Value, &'h Value)> {
     static NIL: Value = Value::Nil;
     match item.as_list()? {
         [f, key] if f.as_text()? == "r" => Some((false, key, &NIL)),
         [f, key, value] => match f.as_text()? {
             "r" => Some((false, key, value)),
-            name if name == write => Some((true, key, value)),
+            name if name == write_name => Some((true, key, value)),
             _ => None,
         },
         _ => None,

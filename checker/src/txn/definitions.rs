@@ -35,12 +35,12 @@ pub(crate) struct Read {
     pub(crate) key: u32,
     pub(crate) from: Option<usize>,
     /// Its place in the transaction.
-    pub(crate) at: usize,
+    pub(crate) position: usize,
 }
 
 /// Some transactions, with every order that is known between them.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Part {
+pub(crate) struct Subhistory {
     /// In the order in which each read.
     pub(crate) reads: Vec<Vec<Read>>,
     /// The keys that each wrote, with the place of the first write.
@@ -48,16 +48,16 @@ pub(crate) struct Part {
     /// The writers of each key, in the order of their versions.
     pub(crate) versions: BTreeMap<u32, Vec<usize>>,
     /// Which come before which by the order that the levels keep, as pairs.
-    pub(crate) before: Vec<(usize, usize)>,
+    pub(crate) order_edges: Vec<(usize, usize)>,
 }
 
 /// What contradicts a level.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Flaw {
+pub(crate) enum Violation {
     /// These precede each other in a cycle.
     Cycle(Vec<usize>),
     /// A reader of this key missed what another wrote.
-    Missed { reader: usize, key: u32, missed: usize },
+    MissedWrite { reader: usize, key: u32, missed: usize },
 }
 
 impl Model {
@@ -85,7 +85,7 @@ impl Model {
 
 /// The dependencies between the transactions of a part.
 pub(crate) struct Dependencies<'p> {
-    part: &'p Part,
+    subhistory: &'p Subhistory,
     ww: Relation,
     wr: Relation,
     rw: Relation,
@@ -93,69 +93,77 @@ pub(crate) struct Dependencies<'p> {
 }
 
 impl<'p> Dependencies<'p> {
-    pub(crate) fn of(part: &'p Part) -> Dependencies<'p> {
-        let size = part.reads.len();
+    pub(crate) fn new(subhistory: &'p Subhistory) -> Dependencies<'p> {
+        let size = subhistory.reads.len();
         let [mut ww, mut wr, mut rw, mut order] = [(); 4].map(|()| Relation::new(size));
-        for writers in part.versions.values() {
-            writers.windows(2).filter(|two| two[0] != two[1]).for_each(|two| ww.add(two[0], two[1]));
+        for writers in subhistory.versions.values() {
+            writers.windows(2).filter(|pair| pair[0] != pair[1]).for_each(|pair| ww.add(pair[0], pair[1]));
         }
-        for (reader, reads) in part.reads.iter().enumerate() {
+        for (reader, reads) in subhistory.reads.iter().enumerate() {
             for read in reads {
                 read.from.into_iter().for_each(|from| wr.add(from, reader));
-                part.later(read)
+                subhistory
+                    .later_writers(read)
                     .next()
                     .filter(|next| *next != reader)
                     .into_iter()
                     .for_each(|next| rw.add(reader, next));
             }
         }
-        part.before.iter().for_each(|(first, then)| order.add(*first, *then));
-        Dependencies { part, ww, wr, rw, order }
+        subhistory.order_edges.iter().for_each(|(first, second)| order.add(*first, *second));
+        Dependencies { subhistory, ww, wr, rw, order }
     }
 
     /// What contradicts `level`, if anything does.
-    pub(crate) fn flaw(&self, level: Model) -> Option<Flaw> {
-        let seen = self.wr.or(&self.order);
-        let depends = self.ww.or(&seen);
-        let cycle = |relation: Relation| relation.cycle().map(Flaw::Cycle);
+    pub(crate) fn find_violation(&self, level: Model) -> Option<Violation> {
+        let visibility = self.wr.union(&self.order);
+        let depends_on = self.ww.union(&visibility);
+        let find_cycle = |relation: Relation| relation.shortest_cycle().map(Violation::Cycle);
         match level {
             Model::ReadUncommitted | Model::StrongSessionReadUncommitted | Model::StrongReadUncommitted => {
-                cycle(self.ww.or(&self.order))
+                find_cycle(self.ww.union(&self.order))
             }
-            Model::ReadCommitted | Model::StrongSessionReadCommitted | Model::StrongReadCommitted => cycle(depends),
+            Model::ReadCommitted | Model::StrongSessionReadCommitted | Model::StrongReadCommitted => {
+                find_cycle(depends_on)
+            }
             Model::RepeatableRead
             | Model::Serializable
             | Model::StrongSessionSerializable
-            | Model::StrictSerializable => cycle(depends.or(&self.rw)),
+            | Model::StrictSerializable => find_cycle(depends_on.union(&self.rw)),
             Model::SnapshotIsolation | Model::StrongSessionSnapshotIsolation | Model::StrongSnapshotIsolation => {
-                cycle(depends.or(&depends.then(&self.rw)))
+                find_cycle(depends_on.union(&depends_on.compose(&self.rw)))
             }
-            Model::Prefix => cycle(seen.or(&seen.then(&self.rw)).or(&self.ww)),
-            Model::UpdateSerializable => cycle(depends).or_else(|| self.update_cycle()),
-            Model::MonotonicSnapshotRead => cycle(depends).or_else(|| self.points_cycle()),
-            _ => cycle(depends.clone()).or_else(|| self.missed(level, &depends.closure(), &seen.closure())),
+            Model::Prefix => find_cycle(visibility.union(&visibility.compose(&self.rw)).union(&self.ww)),
+            Model::UpdateSerializable => find_cycle(depends_on).or_else(|| self.find_update_cycle()),
+            Model::MonotonicSnapshotRead => find_cycle(depends_on).or_else(|| self.find_snapshot_read_cycle()),
+            _ => find_cycle(depends_on.clone())
+                .or_else(|| self.find_missed_write(level, &depends_on.closure(), &visibility.closure())),
         }
     }
 
     /// A read that missed a write of somebody whom `level` makes visible there.
-    fn missed(&self, level: Model, depends: &Relation, happened_before: &Relation) -> Option<Flaw> {
-        for (reader, reads) in self.part.reads.iter().enumerate() {
+    fn find_missed_write(&self, level: Model, depends_on: &Relation, happened_before: &Relation) -> Option<Violation> {
+        for (reader, reads) in self.subhistory.reads.iter().enumerate() {
             for read in reads {
                 let is_visible = |writer: usize| match level {
-                    Model::MonotonicAtomicView => reads.iter().any(|r| r.at < read.at && r.from == Some(writer)),
-                    Model::MonotonicView => {
-                        let leads_to = |source| source == writer || depends.holds(writer, source);
-                        self.sources(reader, read.at).any(leads_to)
+                    Model::MonotonicAtomicView => {
+                        reads.iter().any(|r| r.position < read.position && r.from == Some(writer))
                     }
-                    Model::ReadAtomic => self.wr.holds(writer, reader),
-                    Model::UpdateAtomic => self.wr.holds(writer, reader) || self.part.overwrites(reader, writer),
-                    Model::Causal => happened_before.holds(writer, reader),
-                    Model::CursorStability => self.part.precedes(read.key, writer, reader),
-                    _ => depends.holds(writer, reader),
+                    Model::MonotonicView => {
+                        let leads_to = |source| source == writer || depends_on.contains(writer, source);
+                        self.dependencies_before(reader, read.position).any(leads_to)
+                    }
+                    Model::ReadAtomic => self.wr.contains(writer, reader),
+                    Model::UpdateAtomic => {
+                        self.wr.contains(writer, reader) || self.subhistory.overwrites(reader, writer)
+                    }
+                    Model::Causal => happened_before.contains(writer, reader),
+                    Model::CursorStability => self.subhistory.precedes(read.key, writer, reader),
+                    _ => depends_on.contains(writer, reader),
                 };
-                let mut missed = self.part.later(read).filter(|writer| *writer != reader);
-                if let Some(missed) = missed.find(|writer| is_visible(*writer)) {
-                    return Some(Flaw::Missed { reader, key: read.key, missed });
+                let mut missed_writer = self.subhistory.later_writers(read).filter(|writer| *writer != reader);
+                if let Some(missed_writer) = missed_writer.find(|writer| is_visible(*writer)) {
+                    return Some(Violation::MissedWrite { reader, key: read.key, missed: missed_writer });
                 }
             }
         }
@@ -163,73 +171,74 @@ impl<'p> Dependencies<'p> {
     }
 
     /// On whom a transaction depended by what it did before a place.
-    fn sources(&self, txn: usize, at: usize) -> impl Iterator<Item = usize> + '_ {
-        let read = self.part.reads[txn].iter().filter(move |read| read.at < at).filter_map(|read| read.from);
-        let written = self.part.writes[txn].iter().filter(move |(_, written)| **written < at);
-        read.chain(written.filter_map(move |(key, _)| {
-            let writers = &self.part.versions[key];
-            writers.iter().position(|writer| *writer == txn)?.checked_sub(1).map(|before| writers[before])
+    fn dependencies_before(&self, txn: usize, position: usize) -> impl Iterator<Item = usize> + '_ {
+        let read =
+            self.subhistory.reads[txn].iter().filter(move |read| read.position < position).filter_map(|read| read.from);
+        let writes = self.subhistory.writes[txn].iter().filter(move |(_, writes)| **writes < position);
+        read.chain(writes.filter_map(move |(key, _)| {
+            let writers = &self.subhistory.versions[key];
+            writers.iter().position(|writer| *writer == txn)?.checked_sub(1).map(|previous| writers[previous])
         }))
     }
 
     /// A cycle of transactions that write, or of these and one other.
-    fn update_cycle(&self) -> Option<Flaw> {
-        let all = self.ww.or(&self.wr).or(&self.rw);
-        let writes = |txn: usize| !self.part.writes[txn].is_empty();
-        let size = self.part.reads.len();
+    fn find_update_cycle(&self) -> Option<Violation> {
+        let all_edges = self.ww.union(&self.wr).union(&self.rw);
+        let has_writes = |txn: usize| !self.subhistory.writes[txn].is_empty();
+        let size = self.subhistory.reads.len();
         (0..size).find_map(|reader| {
-            let mut some = Relation::new(size);
-            let is_in = |txn: usize| txn == reader || writes(txn);
+            let mut subgraph = Relation::new(size);
+            let is_included = |txn: usize| txn == reader || has_writes(txn);
             for (from, to) in (0..size).flat_map(|from| (0..size).map(move |to| (from, to))) {
-                if all.holds(from, to) && is_in(from) && is_in(to) {
-                    some.add(from, to);
+                if all_edges.contains(from, to) && is_included(from) && is_included(to) {
+                    subgraph.add(from, to);
                 }
             }
-            some.cycle().map(Flaw::Cycle)
+            subgraph.shortest_cycle().map(Violation::Cycle)
         })
     }
 
     /// A cycle where each read is by itself: one point in time must explain it, and later reads and the writes come later.
-    fn points_cycle(&self) -> Option<Flaw> {
-        let size = self.part.reads.len();
+    fn find_snapshot_read_cycle(&self) -> Option<Violation> {
+        let size = self.subhistory.reads.len();
         let reads: Vec<(usize, &Read)> = self
-            .part
+            .subhistory
             .reads
             .iter()
             .enumerate()
             .flat_map(|(txn, reads)| reads.iter().map(move |read| (txn, read)))
             .collect();
-        let mut points = Relation::new(size + reads.len());
-        for writers in self.part.versions.values() {
-            writers.windows(2).for_each(|two| points.add(two[0], two[1]));
+        let mut graph = Relation::new(size + reads.len());
+        for writers in self.subhistory.versions.values() {
+            writers.windows(2).for_each(|pair| graph.add(pair[0], pair[1]));
         }
         for (point, (reader, read)) in (size..).zip(&reads) {
-            read.from.into_iter().for_each(|from| points.add(from, point));
-            self.part.later(read).next().into_iter().for_each(|next| points.add(point, next));
+            read.from.into_iter().for_each(|from| graph.add(from, point));
+            self.subhistory.later_writers(read).next().into_iter().for_each(|next| graph.add(point, next));
             let next = reads.get(point - size + 1).filter(|(next, _)| next == reader);
-            points.add(point, if next.is_some() { point + 1 } else { *reader });
+            graph.add(point, if next.is_some() { point + 1 } else { *reader });
         }
-        points.cycle().map(|cycle| {
+        graph.shortest_cycle().map(|cycle| {
             let mut txns: Vec<usize> =
-                cycle.into_iter().map(|at| if at < size { at } else { reads[at - size].0 }).collect();
+                cycle.into_iter().map(|node| if node < size { node } else { reads[node - size].0 }).collect();
             txns.dedup();
-            Flaw::Cycle(txns)
+            Violation::Cycle(txns)
         })
     }
 }
 
-impl Part {
+impl Subhistory {
     /// Who wrote the versions after the one that was read.
-    fn later(&self, read: &Read) -> impl Iterator<Item = usize> + '_ {
+    fn later_writers(&self, read: &Read) -> impl Iterator<Item = usize> + '_ {
         let writers = self.versions.get(&read.key).map_or(&[][..], Vec::as_slice);
-        let seen = read.from.and_then(|from| writers.iter().rposition(|writer| *writer == from));
-        writers[seen.map_or(0, |seen| seen + 1)..].iter().copied()
+        let observed_position = read.from.and_then(|from| writers.iter().rposition(|writer| *writer == from));
+        writers[observed_position.map_or(0, |observed_position| observed_position + 1)..].iter().copied()
     }
 
     /// Whether one wrote an earlier version of the key than the other, who wrote one too.
-    fn precedes(&self, key: u32, first: usize, then: usize) -> bool {
-        let place = |txn| self.versions.get(&key)?.iter().position(|writer| *writer == txn);
-        place(then).is_some_and(|then| place(first).is_some_and(|first| first < then))
+    fn precedes(&self, key: u32, first: usize, second: usize) -> bool {
+        let position_of = |txn| self.versions.get(&key)?.iter().position(|writer| *writer == txn);
+        position_of(second).is_some_and(|second| position_of(first).is_some_and(|first| first < second))
     }
 
     /// Whether a transaction wrote a later version of some key that `other` wrote.

@@ -1,7 +1,7 @@
 //! What each level says by brute force: all orders of commits, all choices of who sees whom, and all cycles are tried, on
 //! histories of up to three transactions and two keys.
 
-use super::drawn_tests::{Case, Sort, Step, Txn, writes};
+use super::random_cases_tests::{Case, DataType, Step, Txn, writes_key};
 use super::*;
 
 impl Case {
@@ -17,9 +17,9 @@ impl Case {
     /// Whether some order of all commits satisfies the level.
     pub(super) fn holds(&self, level: Model) -> bool {
         // what was not answered may have had no effect, unless it was seen
-        let is_seen = |writer: usize| {
+        let is_observed = |writer: usize| {
             self.txns.iter().flat_map(|txn| &txn.steps).any(|step| match step {
-                Step::Read { key, from: Some(from), .. } if self.sort == Sort::Lists => {
+                Step::Read { key, from: Some(from), .. } if self.data_type == DataType::Lists => {
                     self.lists[*key].iter().take_while(|txn| **txn != *from).any(|txn| *txn == writer)
                         || *from == writer
                 }
@@ -27,35 +27,36 @@ impl Case {
                 Step::Write(_) => false,
             })
         };
-        let all: Vec<usize> = (0..self.txns.len()).filter(|txn| self.txns[*txn].is_answered || is_seen(*txn)).collect();
-        let reads_back = |txn: &Txn| {
-            let mut own = [false; 2];
+        let effective_txns: Vec<usize> =
+            (0..self.txns.len()).filter(|txn| self.txns[*txn].is_acknowledged || is_observed(*txn)).collect();
+        let sees_own_writes = |txn: &Txn| {
+            let mut has_written = [false; 2];
             txn.steps.iter().all(|step| match step {
                 Step::Write(key) => {
-                    own[*key] = true;
+                    has_written[*key] = true;
                     true
                 }
-                Step::Read { key, own: shown, .. } => own[*key] == *shown,
+                Step::Read { key, saw_own_write, .. } => has_written[*key] == *saw_own_write,
             })
         };
-        (!level.reads_own_writes() || self.txns.iter().all(reads_back))
-            && orders(&all).iter().any(|order| Commits { case: self, order }.satisfy(level))
+        (!level.reads_own_writes() || self.txns.iter().all(sees_own_writes))
+            && permutations(&effective_txns).iter().any(|order| CommitOrder { case: self, order }.satisfies(level))
     }
 }
 
-pub(super) fn orders(items: &[usize]) -> Vec<Vec<usize>> {
+pub(super) fn permutations(items: &[usize]) -> Vec<Vec<usize>> {
     if items.is_empty() {
         return vec![Vec::new()];
     }
     let with_last = |last: usize| {
         let rest: Vec<usize> = items.iter().copied().filter(|item| *item != last).collect();
-        orders(&rest).into_iter().map(move |rest| [&rest[..], &[last]].concat())
+        permutations(&rest).into_iter().map(move |rest| [&rest[..], &[last]].concat())
     };
     items.iter().flat_map(|last| with_last(*last)).collect()
 }
 
 /// An order of all commits, and with it of the versions of each key.
-struct Commits<'c> {
+struct CommitOrder<'c> {
     case: &'c Case,
     order: &'c [usize],
 }
@@ -67,127 +68,135 @@ enum Edge {
     Rw(usize),
 }
 
-impl Commits<'_> {
-    fn place(&self, txn: usize) -> usize {
+impl CommitOrder<'_> {
+    fn position(&self, txn: usize) -> usize {
         self.order.iter().position(|other| *other == txn).unwrap()
     }
 
     fn versions(&self, key: usize) -> Vec<usize> {
-        self.order.iter().copied().filter(|txn| writes(&self.case.txns[*txn], key)).collect()
+        self.order.iter().copied().filter(|txn| writes_key(&self.case.txns[*txn], key)).collect()
     }
 
     /// The reads of a transaction of what others wrote, with their places.
     fn reads(&self, txn: usize) -> Vec<(usize, usize, Option<usize>)> {
         let steps = self.case.txns[txn].steps.iter().enumerate();
-        let is_of_lists = self.case.sort == Sort::Lists;
+        let uses_lists = self.case.data_type == DataType::Lists;
         steps
-            .filter_map(|(at, step)| match step {
-                Step::Read { key, from, own } if is_of_lists || !own => Some((at, *key, *from)),
+            .filter_map(|(index, step)| match step {
+                Step::Read { key, from, saw_own_write: own } if uses_lists || !own => Some((index, *key, *from)),
                 _ => None,
             })
             .collect()
     }
 
-    fn next(&self, key: usize, from: Option<usize>) -> Option<usize> {
+    fn next_writer(&self, key: usize, from: Option<usize>) -> Option<usize> {
         let versions = self.versions(key);
-        let at = from.map_or(0, |from| 1 + versions.iter().position(|txn| *txn == from).unwrap());
-        versions.get(at).copied()
+        let index = from.map_or(0, |from| 1 + versions.iter().position(|txn| *txn == from).unwrap());
+        versions.get(index).copied()
     }
 
     /// Whether the lists that were read are those of this order.
-    fn fits_lists(&self) -> bool {
-        self.case.sort == Sort::Registers
+    fn matches_list_reads(&self) -> bool {
+        self.case.data_type == DataType::Registers
             || self.order.iter().copied().all(|txn| {
                 self.case.txns[txn].steps.iter().all(|step| {
-                    let Step::Read { key, from, own } = step else { return true };
+                    let Step::Read { key, from, saw_own_write: own } = step else { return true };
                     let list = &self.case.lists[*key];
-                    let shown = from.map_or(0, |from| 1 + list.iter().position(|txn| *txn == from).unwrap());
-                    let shown: Vec<usize> = list[..shown].iter().copied().chain(own.then_some(txn)).collect();
-                    self.versions(*key).starts_with(&shown)
+                    let read_prefix = from.map_or(0, |from| 1 + list.iter().position(|txn| *txn == from).unwrap());
+                    let read_prefix: Vec<usize> =
+                        list[..read_prefix].iter().copied().chain(own.then_some(txn)).collect();
+                    self.versions(*key).starts_with(&read_prefix)
                 })
             })
     }
 
-    fn keeps(&self, scope: Scope) -> bool {
-        let all = self.order.iter().copied();
-        all.clone().all(|a| all.clone().all(|b| !self.case.precedes(scope, a, b) || self.place(a) < self.place(b)))
+    fn respects(&self, scope: Scope) -> bool {
+        let txns = self.order.iter().copied();
+        txns.clone()
+            .all(|a| txns.clone().all(|b| !self.case.precedes(scope, a, b) || self.position(a) < self.position(b)))
     }
 
-    fn satisfy(&self, level: Model) -> bool {
+    fn satisfies(&self, level: Model) -> bool {
         let scope = level.scope();
-        let all = || self.order.iter().copied();
-        let is_committed = || {
-            all().all(|t| {
-                self.reads(t).iter().all(|(.., from)| from.is_none_or(|f| f == t || self.place(f) < self.place(t)))
+        let txns = || self.order.iter().copied();
+        let reads_are_committed = || {
+            txns().all(|t| {
+                self.reads(t)
+                    .iter()
+                    .all(|(.., from)| from.is_none_or(|f| f == t || self.position(f) < self.position(t)))
             })
         };
-        if !self.fits_lists() {
+        if !self.matches_list_reads() {
             return false;
         }
         match level {
             Model::ReadUncommitted | Model::StrongSessionReadUncommitted | Model::StrongReadUncommitted => {
-                self.keeps(scope)
+                self.respects(scope)
             }
             Model::ReadCommitted | Model::StrongSessionReadCommitted | Model::StrongReadCommitted => {
-                self.keeps(scope) && is_committed()
+                self.respects(scope) && reads_are_committed()
             }
             Model::RepeatableRead
             | Model::Serializable
             | Model::StrongSessionSerializable
-            | Model::StrictSerializable => self.keeps(scope) && self.is_serial(self.order),
-            Model::MonotonicAtomicView => is_committed() && all().all(|t| self.is_monotonic(t)),
-            Model::MonotonicView => is_committed() && all().all(|t| !self.has_monotonic_cycle(t)),
-            Model::MonotonicSnapshotRead => is_committed() && all().all(|t| self.reads_at_points(t)),
-            Model::ConsistentView | Model::ForwardConsistentView => is_committed() && !self.has_single_cycle(),
-            Model::CursorStability => is_committed() && [0, 1].iter().all(|key| !self.has_cursor_cycle(*key)),
-            Model::UpdateSerializable => is_committed() && self.updates_are_serializable(),
-            _ => self.sees(level),
+            | Model::StrictSerializable => self.respects(scope) && self.is_serial(self.order),
+            Model::MonotonicAtomicView => reads_are_committed() && txns().all(|t| self.is_monotonic(t)),
+            Model::MonotonicView => reads_are_committed() && txns().all(|t| !self.has_monotonic_cycle(t)),
+            Model::MonotonicSnapshotRead => reads_are_committed() && txns().all(|t| self.has_monotonic_snapshots(t)),
+            Model::ConsistentView | Model::ForwardConsistentView => reads_are_committed() && !self.has_single_cycle(),
+            Model::CursorStability => reads_are_committed() && [0, 1].iter().all(|key| !self.has_cursor_cycle(*key)),
+            Model::UpdateSerializable => reads_are_committed() && self.updates_are_serializable(),
+            _ => self.has_valid_visibility(level),
         }
     }
 
     /// Whether reads are explained by whole transactions one after another, which write versions in this order.
     fn is_serial(&self, order: &[usize]) -> bool {
-        let last = |txn: usize, key: usize| {
-            let before = order.iter().take_while(|other| **other != txn);
-            before.copied().filter(|other| writes(&self.case.txns[*other], key)).last()
+        let last_writer = |txn: usize, key: usize| {
+            let earlier_txns = order.iter().take_while(|other| **other != txn);
+            earlier_txns.copied().filter(|other| writes_key(&self.case.txns[*other], key)).last()
         };
-        order.iter().all(|txn| self.reads(*txn).iter().all(|(_, key, from)| *from == last(*txn, *key)))
+        order.iter().all(|txn| self.reads(*txn).iter().all(|(_, key, from)| *from == last_writer(*txn, *key)))
     }
 
     fn updates_are_serializable(&self) -> bool {
-        let updates = |txn: &usize| self.case.txns[*txn].steps.iter().any(|step| matches!(step, Step::Write(_)));
+        let is_update = |txn: &usize| self.case.txns[*txn].steps.iter().any(|step| matches!(step, Step::Write(_)));
         self.order.iter().copied().all(|reader| {
-            let some: Vec<usize> = self.order.iter().copied().filter(|txn| updates(txn) || *txn == reader).collect();
-            let is_same = |order: &Vec<usize>| {
+            let subset: Vec<usize> =
+                self.order.iter().copied().filter(|txn| is_update(txn) || *txn == reader).collect();
+            let has_same_version_order = |order: &Vec<usize>| {
                 [0, 1].iter().all(|key| {
-                    let written = order.iter().copied().filter(|txn| writes(&self.case.txns[*txn], *key));
-                    written.eq(self.versions(*key))
+                    let writers = order.iter().copied().filter(|txn| writes_key(&self.case.txns[*txn], *key));
+                    writers.eq(self.versions(*key))
                 })
             };
-            orders(&some).iter().filter(|order| is_same(order)).any(|order| self.is_serial(order))
+            permutations(&subset)
+                .iter()
+                .filter(|order| has_same_version_order(order))
+                .any(|order| self.is_serial(order))
         })
     }
 
     /// Whether nobody whom `txn` has read from vanishes in a later read.
     fn is_monotonic(&self, txn: usize) -> bool {
         let reads = self.reads(txn);
-        reads.iter().enumerate().all(|(at, (_, key, from))| {
-            let seen = reads[..at].iter().filter_map(|(.., from)| *from);
-            let mut seen = seen.filter(|seen| writes(&self.case.txns[*seen], *key));
-            seen.all(|seen| from.is_some_and(|from| self.place(seen) <= self.place(from)))
+        reads.iter().enumerate().all(|(index, (_, key, from))| {
+            let observed = reads[..index].iter().filter_map(|(.., from)| *from);
+            let mut observed = observed.filter(|observed| writes_key(&self.case.txns[*observed], *key));
+            observed.all(|observed| from.is_some_and(|from| self.position(observed) <= self.position(from)))
         })
     }
 
-    fn reads_at_points(&self, txn: usize) -> bool {
+    fn has_monotonic_snapshots(&self, txn: usize) -> bool {
         let mut point = 0;
         self.reads(txn).iter().all(|(_, key, from)| {
-            let shows = |point: &usize| {
-                let before = self.order[..*point].iter().copied();
-                before.clone().rfind(|other| writes(&self.case.txns[*other], *key)) == *from
+            let explains_read = |point: &usize| {
+                let committed = self.order[..*point].iter().copied();
+                committed.clone().rfind(|other| writes_key(&self.case.txns[*other], *key)) == *from
             };
-            let found = (point..=self.place(txn)).find(shows);
-            point = found.unwrap_or(0);
-            found.is_some()
+            let matching_point = (point..=self.position(txn)).find(explains_read);
+            point = matching_point.unwrap_or(0);
+            matching_point.is_some()
         })
     }
 
@@ -195,25 +204,25 @@ impl Commits<'_> {
     fn edges(&self) -> Vec<(usize, usize, Edge)> {
         let mut edges = Vec::new();
         for key in 0..2 {
-            edges.extend(self.versions(key).windows(2).map(|two| (two[0], two[1], Edge::Ww(key))));
+            edges.extend(self.versions(key).windows(2).map(|pair| (pair[0], pair[1], Edge::Ww(key))));
         }
         for reader in self.order.iter().copied() {
             for (_, key, from) in self.reads(reader) {
                 edges.extend(from.map(|from| (from, reader, Edge::Wr)));
-                edges.extend(self.next(key, from).map(|next| (reader, next, Edge::Rw(key))));
+                edges.extend(self.next_writer(key, from).map(|next| (reader, next, Edge::Rw(key))));
             }
         }
         edges.retain(|(from, to, _)| from != to);
         edges
     }
 
-    fn leads(edges: &[(usize, usize, Edge)], from: usize, to: usize, may: impl Fn(Edge) -> bool) -> bool {
-        let (mut reached, mut open) = (vec![from], vec![from]);
-        while let Some(at) = open.pop() {
-            for (_, next, _) in edges.iter().filter(|(start, _, edge)| *start == at && may(*edge)) {
+    fn is_reachable(edges: &[(usize, usize, Edge)], from: usize, to: usize, is_allowed: impl Fn(Edge) -> bool) -> bool {
+        let (mut reached, mut stack) = (vec![from], vec![from]);
+        while let Some(node) = stack.pop() {
+            for (_, next, _) in edges.iter().filter(|(start, _, edge)| *start == node && is_allowed(*edge)) {
                 if !reached.contains(next) {
                     reached.push(*next);
-                    open.push(*next);
+                    stack.push(*next);
                 }
             }
         }
@@ -222,16 +231,17 @@ impl Commits<'_> {
 
     fn has_single_cycle(&self) -> bool {
         let edges = self.edges();
-        let missed = edges.iter().filter(|(.., edge)| matches!(edge, Edge::Rw(_)));
-        let mut missed = missed.map(|(reader, next, _)| (*reader, *next));
-        missed.any(|(reader, next)| Commits::leads(&edges, next, reader, |edge| !matches!(edge, Edge::Rw(_))))
+        let rw_edges = edges.iter().filter(|(.., edge)| matches!(edge, Edge::Rw(_)));
+        let mut rw_edges = rw_edges.map(|(reader, next, _)| (*reader, *next));
+        rw_edges
+            .any(|(reader, next)| CommitOrder::is_reachable(&edges, next, reader, |edge| !matches!(edge, Edge::Rw(_))))
     }
 
     fn has_cursor_cycle(&self, key: usize) -> bool {
         let edges = self.edges();
-        let missed = edges.iter().filter(|(.., edge)| *edge == Edge::Rw(key));
-        let mut missed = missed.map(|(reader, next, _)| (*reader, *next));
-        missed.any(|(reader, next)| Commits::leads(&edges, next, reader, |edge| edge == Edge::Ww(key)))
+        let rw_edges = edges.iter().filter(|(.., edge)| *edge == Edge::Rw(key));
+        let mut rw_edges = rw_edges.map(|(reader, next, _)| (*reader, *next));
+        rw_edges.any(|(reader, next)| CommitOrder::is_reachable(&edges, next, reader, |edge| edge == Edge::Ww(key)))
     }
 
     /// A cycle in the graph where only `txn` falls apart into its steps, with one missed write, which a read of it missed. The
@@ -245,65 +255,73 @@ impl Commits<'_> {
             }
         }
         let steps = &self.case.txns[txn].steps;
-        edges.extend((1..steps.len()).map(|at| (count + at - 1, count + at, Edge::Wr)));
-        for (at, step) in steps.iter().enumerate() {
+        edges.extend((1..steps.len()).map(|index| (count + index - 1, count + index, Edge::Wr)));
+        for (index, step) in steps.iter().enumerate() {
             let Step::Write(key) = step else { continue };
             let versions = self.versions(*key);
-            let place = versions.iter().position(|writer| *writer == txn).unwrap();
-            edges.extend(place.checked_sub(1).map(|before| (versions[before], count + at, Edge::Ww(*key))));
-            edges.extend(versions.get(place + 1).map(|after| (count + at, *after, Edge::Ww(*key))));
+            let position = versions.iter().position(|writer| *writer == txn).unwrap();
+            edges.extend(position.checked_sub(1).map(|before| (versions[before], count + index, Edge::Ww(*key))));
+            edges.extend(versions.get(position + 1).map(|after| (count + index, *after, Edge::Ww(*key))));
         }
-        for (at, _, from) in self.reads(txn) {
-            edges.extend(from.map(|from| (from, count + at, Edge::Wr)));
+        for (index, _, from) in self.reads(txn) {
+            edges.extend(from.map(|from| (from, count + index, Edge::Wr)));
         }
         for other in self.order.iter().copied().filter(|other| *other != txn) {
             for (_, key, from) in self.reads(other) {
-                let at = steps.iter().position(|step| *step == Step::Write(key));
-                edges.extend(at.filter(|_| from == Some(txn)).map(|at| (count + at, other, Edge::Wr)));
+                let index = steps.iter().position(|step| *step == Step::Write(key));
+                edges.extend(index.filter(|_| from == Some(txn)).map(|index| (count + index, other, Edge::Wr)));
             }
         }
-        self.reads(txn).iter().any(|(at, key, from)| {
-            let next = self.next(*key, *from).filter(|next| *next != txn);
-            next.is_some_and(|next| Commits::leads(&edges, next, count + at, |_| true))
+        self.reads(txn).iter().any(|(index, key, from)| {
+            let next = self.next_writer(*key, *from).filter(|next| *next != txn);
+            next.is_some_and(|next| CommitOrder::is_reachable(&edges, next, count + index, |_| true))
         })
     }
 
     /// Whether some choice of who sees whom satisfies the axioms of Cerone, Bernardi and Gotsman.
-    fn sees(&self, level: Model) -> bool {
+    fn has_valid_visibility(&self, level: Model) -> bool {
         let count = self.order.len();
         let pairs: Vec<(usize, usize)> = (0..count)
             .flat_map(|a| (a + 1..count).map(move |b| (a, b)))
             .map(|(a, b)| (self.order[a], self.order[b]))
             .collect();
-        (0..1_u32 << pairs.len()).any(|choice| {
-            let sees = |first: usize, then: usize| {
-                pairs.iter().position(|pair| *pair == (first, then)).is_some_and(|at| choice >> at & 1 == 1)
+        (0..1_u32 << pairs.len()).any(|visibility_mask| {
+            let is_visible = |first: usize, second: usize| {
+                pairs
+                    .iter()
+                    .position(|pair| *pair == (first, second))
+                    .is_some_and(|index| visibility_mask >> index & 1 == 1)
             };
-            let all = || self.order.iter().copied();
-            let triples = || all().flat_map(|a| all().flat_map(move |b| all().map(move |c| (a, b, c))));
-            let external = all().all(|txn| {
+            let txns = || self.order.iter().copied();
+            let triples = || txns().flat_map(|a| txns().flat_map(move |b| txns().map(move |c| (a, b, c))));
+            let reads_latest_visible = txns().all(|txn| {
                 self.reads(txn).iter().all(|(_, key, from)| {
-                    let visible = self.versions(*key).into_iter().rfind(|other| sees(*other, txn));
+                    let visible = self.versions(*key).into_iter().rfind(|other| is_visible(*other, txn));
                     *from == visible
                 })
             });
-            let shares = |a: usize, b: usize| {
-                (0..2).any(|key| writes(&self.case.txns[a], key) && writes(&self.case.txns[b], key))
+            let writes_conflict = |a: usize, b: usize| {
+                (0..2).any(|key| writes_key(&self.case.txns[a], key) && writes_key(&self.case.txns[b], key))
             };
-            let transitive = || triples().all(|(a, b, c)| !(sees(a, b) && sees(b, c)) || sees(a, c));
-            let prefix = || triples().all(|(a, b, c)| !(self.place(a) < self.place(b) && sees(b, c)) || sees(a, c));
-            let no_conflict = || all().all(|a| all().all(|b| a == b || !shares(a, b) || sees(a, b) || sees(b, a)));
-            let keeps = |scope| all().all(|a| all().all(|b| !self.case.precedes(scope, a, b) || sees(a, b)));
-            external
+            let transitive = || triples().all(|(a, b, c)| !(is_visible(a, b) && is_visible(b, c)) || is_visible(a, c));
+            let prefix = || {
+                triples()
+                    .all(|(a, b, c)| !(self.position(a) < self.position(b) && is_visible(b, c)) || is_visible(a, c))
+            };
+            let no_conflict = || {
+                txns().all(|a| txns().all(|b| a == b || !writes_conflict(a, b) || is_visible(a, b) || is_visible(b, a)))
+            };
+            let respects = |scope| txns().all(|a| txns().all(|b| !self.case.precedes(scope, a, b) || is_visible(a, b)));
+            reads_latest_visible
                 && match level {
                     Model::ReadAtomic => true,
                     Model::UpdateAtomic => no_conflict(),
-                    Model::Causal => transitive() && keeps(Scope::Process),
+                    Model::Causal => transitive() && respects(Scope::Process),
                     Model::ParallelSnapshotIsolation => transitive() && no_conflict(),
                     Model::Prefix => prefix(),
                     Model::SnapshotIsolation
                     | Model::StrongSessionSnapshotIsolation
-                    | Model::StrongSnapshotIsolation => prefix() && no_conflict() && keeps(level.scope()),
+                    | Model::StrongSnapshotIsolation => prefix() && no_conflict() && respects(level.scope()),
                     _ => unreachable!("{level} has a different definition"),
                 }
         })

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use super::drawn_tests::{Case, Sort, Step};
+use super::random_cases_tests::{Case, DataType, Step};
 use super::*;
 use crate::history::random;
 use crate::{Event, Verdict};
@@ -13,104 +13,107 @@ use crate::{Event, Verdict};
 type Order = (Vec<(usize, usize)>, Vec<bool>);
 
 /// How often each level was broken and held.
-struct Compared {
+struct Comparison {
     counts: Vec<[u64; 2]>,
     /// What was found of transactions that do the same: most differ from those before them in time alone.
     steps: Vec<Vec<Step>>,
     lists: [Vec<usize>; 2],
-    found: BTreeMap<(Model, Order), bool>,
+    cache: BTreeMap<(Model, Order), bool>,
 }
 
-impl Compared {
-    fn new() -> Compared {
-        let (counts, found) = (vec![[0; 2]; Model::ALL.len()], BTreeMap::new());
-        Compared { counts, steps: Vec::new(), lists: [Vec::new(), Vec::new()], found }
+impl Comparison {
+    fn new() -> Comparison {
+        let (counts, cache) = (vec![[0; 2]; Model::ALL.len()], BTreeMap::new());
+        Comparison { counts, steps: Vec::new(), lists: [Vec::new(), Vec::new()], cache }
     }
 
-    fn truth(&mut self, case: &Case, level: Model) -> bool {
-        let all = 0..case.txns.len();
-        let pairs = all.clone().flat_map(|a| all.clone().map(move |b| (a, b)));
-        let before = pairs.filter(|(a, b)| case.precedes(level.scope(), *a, *b)).collect();
-        let order = (before, case.txns.iter().map(|txn| txn.is_answered).collect());
-        *self.found.entry((level, order)).or_insert_with(|| case.holds(level))
+    fn brute_force_holds(&mut self, case: &Case, level: Model) -> bool {
+        let txn_ids = 0..case.txns.len();
+        let pairs = txn_ids.clone().flat_map(|a| txn_ids.clone().map(move |b| (a, b)));
+        let ordered_pairs = pairs.filter(|(a, b)| case.precedes(level.scope(), *a, *b)).collect();
+        let order = (ordered_pairs, case.txns.iter().map(|txn| txn.is_acknowledged).collect());
+        *self.cache.entry((level, order)).or_insert_with(|| case.holds(level))
     }
 
     fn compare(&mut self, case: &Case, name: &dyn Fn() -> String) {
         let history = case.history();
-        let levels: BTreeMap<Model, Verdict> = match case.sort {
-            Sort::Lists => {
+        let levels: BTreeMap<Model, Verdict> = match case.data_type {
+            DataType::Lists => {
                 let analysis = analyze_list_append(&history);
                 Model::ALL.iter().map(|level| (*level, analysis.proven(*level))).collect()
             }
-            Sort::Registers => register_levels(&history, true),
+            DataType::Registers => register_levels(&history, true),
         };
         let steps: Vec<Vec<Step>> = case.txns.iter().map(|txn| txn.steps.clone()).collect();
         if steps != self.steps || case.lists != self.lists {
             (self.steps, self.lists) = (steps, case.lists.clone());
-            self.found.clear();
+            self.cache.clear();
         }
-        for (at, level) in Model::ALL.iter().enumerate() {
-            let holds = self.truth(case, *level);
+        for (index, level) in Model::ALL.iter().enumerate() {
+            let holds = self.brute_force_holds(case, *level);
             let verdict = &levels[level];
             let is_decided = !matches!(verdict, Verdict::Unknown(_));
-            let shown = || {
-                let shown = |event: &Event| format!("{:?} {:?} {}", event.process, event.kind, event.value);
-                history.events.iter().map(shown).collect::<Vec<_>>().join("\n")
+            let describe = || {
+                let describe = |event: &Event| format!("{:?} {:?} {}", event.process, event.kind, event.value);
+                history.events.iter().map(describe).collect::<Vec<_>>().join("\n")
             };
             assert!(
                 is_decided && verdict.is_invalid() != holds,
                 "{}, {level}: holds {holds}, {verdict:?}\n{}",
                 name(),
-                shown()
+                describe()
             );
-            self.counts[at][usize::from(holds)] += 1;
+            self.counts[index][usize::from(holds)] += 1;
         }
     }
 
     /// Up to read committed hardly any is broken: reads of registers show no order of versions.
-    fn is_enough(&self) -> bool {
-        let is_tested =
-            |(level, [broken, held]): (&Model, &[u64; 2])| *held > 10 && (!level.reads_own_writes() || *broken > 10);
+    fn has_enough_coverage(&self) -> bool {
+        let is_tested = |(level, [violated, satisfied]): (&Model, &[u64; 2])| {
+            *satisfied > 10 && (!level.reads_own_writes() || *violated > 10)
+        };
         println!("(violated, satisfied) for each level: {:?}", Model::ALL.iter().zip(&self.counts).collect::<Vec<_>>());
         Model::ALL.iter().zip(&self.counts).all(is_tested)
     }
 }
 
-fn check(sort: Sort) {
-    let mut compared = Compared::new();
-    for seed in 0..random::histories() / 16 {
-        compared.compare(&Case::draw(seed, sort), &|| format!("seed {seed}"));
+fn check_random(data_type: DataType) {
+    let mut comparison = Comparison::new();
+    for seed in 0..random::history_count() / 16 {
+        comparison.compare(&Case::generate(seed, data_type), &|| format!("seed {seed}"));
     }
-    assert!(random::histories() < 20_000 || compared.is_enough(), "{:?}", compared.counts);
+    assert!(random::history_count() < 20_000 || comparison.has_enough_coverage(), "{:?}", comparison.counts);
 }
 
-fn check_small(sort: Sort) {
-    let every = std::env::var("NETSPLIT_SMALL_HISTORIES").ok().and_then(|n| n.parse().ok()).unwrap_or(EVERY);
-    let mut compared = Compared::new();
-    let visited = small_tests::each(sort, every, |case| compared.compare(case, &|| "a small history".to_owned()));
+fn check_small(data_type: DataType) {
+    let stride = std::env::var("NETSPLIT_SMALL_HISTORIES").ok().and_then(|n| n.parse().ok()).unwrap_or(DEFAULT_STRIDE);
+    let mut comparison = Comparison::new();
+    let visited = small_tests::for_each_history(data_type, stride, |case| {
+        comparison.compare(case, &|| "a small history".to_owned())
+    });
     println!("{visited} histories");
-    assert!(every > EVERY || compared.is_enough(), "{:?}", compared.counts);
+    assert!(stride > DEFAULT_STRIDE || comparison.has_enough_coverage(), "{:?}", comparison.counts);
 }
 
 /// One of so many small histories is taken. A prime, so that no kind of them is passed over.
-const EVERY: u64 = 1009;
+const DEFAULT_STRIDE: u64 = 1009;
 
 #[test]
-fn levels_of_lists_are_what_their_definitions_say() {
-    check(Sort::Lists);
+fn list_verdicts_match_brute_force_on_random_histories() {
+    check_random(DataType::Lists);
 }
 
 #[test]
-fn levels_of_registers_are_what_their_definitions_say() {
-    check(Sort::Registers);
+fn register_verdicts_match_brute_force_on_random_histories() {
+    check_random(DataType::Registers);
 }
 
 #[test]
-fn levels_of_small_histories_of_lists_are_what_their_definitions_say() {
-    check_small(Sort::Lists);
+fn list_verdicts_match_brute_force_on_small_histories() {
+    check_small(DataType::Lists);
 }
 
 #[test]
-fn levels_of_small_histories_of_registers_are_what_their_definitions_say() {
-    check_small(Sort::Registers);
+fn register_verdicts_match_brute_force_on_small_histories() {
+    check_small(DataType::Registers);
 }

@@ -13,13 +13,13 @@ use crate::{Cause, Checker, Evidence, History, Kind, Operation, Value, Verdict};
 pub struct LongFork;
 
 /// The reads by their keys: what each shows of them, and the first read that shows that.
-type Groups<'h> = BTreeMap<Vec<&'h Value>, BTreeMap<Vec<&'h Value>, u64>>;
+type ReadGroups<'h> = BTreeMap<Vec<&'h Value>, BTreeMap<Vec<&'h Value>, u64>>;
 
 /// As many pairs of a key that is written and one that is not are compared between reads of different keys.
-const PAIRS: usize = 1_000_000;
+const MAX_KEY_PAIRS: usize = 1_000_000;
 
 /// A read's values by key; `None` if it also writes or is no list of reads.
-fn snapshot(value: &Value) -> Option<BTreeMap<&Value, &Value>> {
+fn parse_snapshot(value: &Value) -> Option<BTreeMap<&Value, &Value>> {
     let reads = value.as_list()?.iter().map(|part| match part.as_list()? {
         [kind, key, value] if kind.as_text() == Some("r") => Some((key, value)),
         [kind, key] if kind.as_text() == Some("r") => Some((key, &Value::Nil)),
@@ -35,43 +35,43 @@ impl Checker for LongFork {
 
     fn check(&self, history: &History) -> Verdict {
         // reads of the same keys, equal ones once: what they show decides, not who read
-        let mut groups: Groups<'_> = BTreeMap::new();
+        let mut groups: ReadGroups<'_> = BTreeMap::new();
         // fragments that can't be paired are judged too: then evidence names the answers
         let operations = history.operations().unwrap_or_default();
-        let invoked: BTreeMap<u64, u64> =
-            operations.iter().filter_map(|one| Some((one.completion?.index, one.index()))).collect();
-        let answered =
+        let invocation_indices: BTreeMap<u64, u64> =
+            operations.iter().filter_map(|operation| Some((operation.completion?.index, operation.index()))).collect();
+        let completed_reads =
             history.events.iter().filter(|event| event.kind == Kind::Ok && matches!(&*event.f, "read" | "txn"));
-        for event in answered {
-            let Some(snapshot) = snapshot(&event.value) else { continue };
+        for event in completed_reads {
+            let Some(snapshot) = parse_snapshot(&event.value) else { continue };
             let keys: Vec<&Value> = snapshot.keys().copied().collect();
             groups
                 .entry(keys)
                 .or_default()
                 .entry(snapshot.into_values().collect())
-                .or_insert(invoked.get(&event.index).copied().unwrap_or(event.index));
+                .or_insert(invocation_indices.get(&event.index).copied().unwrap_or(event.index));
         }
         if groups.values().map(BTreeMap::len).all(|reads| reads == 0) {
             return Verdict::vacuous("no read succeeded");
         }
-        let (mut all, mut undecided) = (Vec::new(), None);
+        let (mut violations, mut unknown_cause) = (Vec::new(), None);
         for (keys, reads) in &groups {
-            match fork(keys, reads) {
-                Ok(found) => all.extend(found),
-                Err(why) => undecided = undecided.or(Some(Cause::Undecided(why))),
+            match find_fork_in_group(keys, reads) {
+                Ok(violation) => violations.extend(violation),
+                Err(reason) => unknown_cause = unknown_cause.or(Some(Cause::Undecided(reason))),
             }
         }
-        if all.is_empty() {
-            match crossed(&groups) {
-                Ok(found) => all.extend(found),
-                Err(bound) => undecided = undecided.or(Some(bound)),
+        if violations.is_empty() {
+            match find_fork_across_groups(&groups) {
+                Ok(violation) => violations.extend(violation),
+                Err(limit_cause) => unknown_cause = unknown_cause.or(Some(limit_cause)),
             }
         }
-        if all.is_empty() {
-            all.extend(unwritten(&operations, &groups));
+        if violations.is_empty() {
+            violations.extend(find_garbage_read(&operations, &groups));
         }
-        match (all.is_empty(), undecided) {
-            (false, _) => Verdict::Invalid(all),
+        match (violations.is_empty(), unknown_cause) {
+            (false, _) => Verdict::Invalid(violations),
             (true, Some(cause)) => Verdict::Unknown(cause),
             (true, None) => Verdict::VALID,
         }
@@ -79,54 +79,55 @@ impl Checker for LongFork {
 }
 
 /// Finds a read of a value that no operation tried to write. A fragment that records no writes is not checked.
-fn unwritten(operations: &[Operation<'_>], groups: &Groups<'_>) -> Option<Evidence> {
+fn find_garbage_read(operations: &[Operation<'_>], groups: &ReadGroups<'_>) -> Option<Evidence> {
     let steps = operations.iter().flat_map(|operation| operation.invocation.value.as_list().unwrap_or_default());
-    let written: BTreeSet<(&Value, &Value)> = steps
+    let writes: BTreeSet<(&Value, &Value)> = steps
         .filter_map(|step| match step.as_list()? {
             [kind, key, value] if kind.as_text() == Some("w") => Some((key, value)),
             _ => None,
         })
         .collect();
-    if written.is_empty() {
+    if writes.is_empty() {
         return None;
     }
-    let mut reads = groups.iter().flat_map(|(keys, reads)| reads.iter().map(move |(values, at)| (keys, values, *at)));
-    reads.find_map(|(keys, values, at)| {
+    let mut reads =
+        groups.iter().flat_map(|(keys, reads)| reads.iter().map(move |(values, index)| (keys, values, *index)));
+    reads.find_map(|(keys, values, index)| {
         let (key, value) =
-            keys.iter().zip(values).find(|(key, value)| !value.is_nil() && !written.contains(&(**key, **value)))?;
+            keys.iter().zip(values).find(|(key, value)| !value.is_nil() && !writes.contains(&(**key, **value)))?;
         Some(Evidence {
             anomaly: "garbage-read".to_owned(),
-            summary: format!("#{at} read {value} from {key}, which was never written"),
-            operations: vec![at],
-            culprit: Some(at),
+            summary: format!("#{index} read {value} from {key}, which was never written"),
+            operations: vec![index],
+            culprit: Some(index),
             ..Evidence::default()
         })
     })
 }
 
 /// The first fork between reads of different keys that have two in common. An `Err` if these are too many to compare.
-fn crossed(groups: &Groups<'_>) -> Result<Option<Evidence>, Cause> {
-    let mut shared: BTreeMap<&Value, bool> = BTreeMap::new();
+fn find_fork_across_groups(groups: &ReadGroups<'_>) -> Result<Option<Evidence>, Cause> {
+    let mut is_shared: BTreeMap<&Value, bool> = BTreeMap::new();
     for key in groups.keys().flatten() {
-        shared.entry(key).and_modify(|shared| *shared = true).or_insert(false);
+        is_shared.entry(key).and_modify(|is_shared| *is_shared = true).or_insert(false);
     }
     // of two keys the one that a read shows written and the one that it does not, with the first such read
-    let mut ahead: BTreeMap<(&Value, &Value), u64> = BTreeMap::new();
-    let mut compared = 0;
+    let mut first_read_by_pair: BTreeMap<(&Value, &Value), u64> = BTreeMap::new();
+    let mut pair_count = 0;
     for (keys, reads) in groups {
-        for (values, at) in reads {
-            let shown = keys.iter().zip(values).filter(|(key, _)| shared[*key]);
-            let (unwritten, written): (Vec<_>, Vec<_>) = shown.partition(|(_, value)| value.is_nil());
-            compared += written.len() * unwritten.len();
-            if compared > PAIRS {
-                return Err(Cause::States(PAIRS as u64));
+        for (values, index) in reads {
+            let shared_entries = keys.iter().zip(values).filter(|(key, _)| is_shared[*key]);
+            let (unwritten, written): (Vec<_>, Vec<_>) = shared_entries.partition(|(_, value)| value.is_nil());
+            pair_count += written.len() * unwritten.len();
+            if pair_count > MAX_KEY_PAIRS {
+                return Err(Cause::States(MAX_KEY_PAIRS as u64));
             }
             for (left, _) in &written {
                 for (right, _) in &unwritten {
-                    if let Some(other) = ahead.get(&(**right, **left)) {
-                        return Ok(Some(evidence((*at, left), (*other, right))));
+                    if let Some(other) = first_read_by_pair.get(&(**right, **left)) {
+                        return Ok(Some(evidence((*index, left), (*other, right))));
                     }
-                    ahead.entry((left, right)).or_insert(*at);
+                    first_read_by_pair.entry((left, right)).or_insert(*index);
                 }
             }
         }
@@ -136,24 +137,26 @@ fn crossed(groups: &Groups<'_>) -> Result<Option<Evidence>, Cause> {
 
 /// The first fork among reads of `keys`. Reads that fit one order form a chain by how many keys they show written, so
 /// that comparing neighbours suffices; an `Err` if a key has two values.
-fn fork(keys: &[&Value], reads: &BTreeMap<Vec<&Value>, u64>) -> Result<Option<Evidence>, String> {
-    let mut written: Vec<Option<&Value>> = vec![None; keys.len()];
+fn find_fork_in_group(keys: &[&Value], reads: &BTreeMap<Vec<&Value>, u64>) -> Result<Option<Evidence>, String> {
+    let mut written_values: Vec<Option<&Value>> = vec![None; keys.len()];
     for values in reads.keys() {
-        for (at, value) in values.iter().enumerate().filter(|(_, value)| !value.is_nil()) {
-            if *written[at].get_or_insert(value) != *value {
+        for (index, value) in values.iter().enumerate().filter(|(_, value)| !value.is_nil()) {
+            if *written_values[index].get_or_insert(value) != *value {
                 return Err(format!(
                     "key {} has more than one value; the long-fork model needs each key to be written only once",
-                    keys[at]
+                    keys[index]
                 ));
             }
         }
     }
-    let mut chain: Vec<(&Vec<&Value>, u64)> = reads.iter().map(|(values, at)| (values, *at)).collect();
-    crate::sort::by_key(&mut chain, |(values, at)| (values.iter().filter(|value| !value.is_nil()).count(), *at));
-    Ok(chain.windows(2).find_map(|two| {
-        let ((one, first), (other, second)) = (two[0], two[1]);
-        let ahead = |a: &[&Value], b: &[&Value]| (0..keys.len()).find(|&at| !a[at].is_nil() && b[at].is_nil());
-        let (left, right) = (ahead(one, other)?, ahead(other, one)?);
+    let mut chain: Vec<(&Vec<&Value>, u64)> = reads.iter().map(|(values, index)| (values, *index)).collect();
+    crate::sort::by_key(&mut chain, |(values, index)| (values.iter().filter(|value| !value.is_nil()).count(), *index));
+    Ok(chain.windows(2).find_map(|pair| {
+        let ((first_values, first), (second_values, second)) = (pair[0], pair[1]);
+        let key_seen_only_by =
+            |a: &[&Value], b: &[&Value]| (0..keys.len()).find(|&index| !a[index].is_nil() && b[index].is_nil());
+        let (left, right) =
+            (key_seen_only_by(first_values, second_values)?, key_seen_only_by(second_values, first_values)?);
         Some(evidence((first, keys[left]), (second, keys[right])))
     }))
 }
@@ -179,7 +182,7 @@ fn evidence((first, left): (u64, &Value), (second, right): (u64, &Value)) -> Evi
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::drawing::anomalies;
+    use crate::history::notation::anomalies;
     use crate::history::random::{self, SplitMix};
 
     fn check(first: &str, second: &str) -> String {
@@ -187,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn two_reads_may_not_each_be_ahead_of_the_other() {
+    fn rejects_two_reads_that_each_miss_a_write_the_other_sees() {
         assert_eq!(check("[[r x 1] [r y nil]]", "[[r y 1] [r x nil]]"), "long-fork");
         assert_eq!(check("[[r x 1] [r y nil]]", "[[r y 1] [r x 1]]"), "valid");
         assert_eq!(check("[[r x 1] [r y nil]]", "[[r y 1] [r z nil]]"), "valid");
@@ -196,40 +199,41 @@ mod tests {
     }
 
     #[test]
-    fn reads_of_different_keys_may_not_disagree_on_those_that_they_share() {
+    fn rejects_a_fork_between_reads_with_overlapping_key_sets() {
         assert_eq!(check("[[r x 1] [r y nil] [r z nil]]", "[[r y 1] [r x nil]]"), "long-fork");
         assert_eq!(check("[[r x 1] [r y nil] [r z nil]]", "[[r y 1] [r z nil]]"), "valid");
     }
 
     #[test]
-    fn a_key_that_is_written_twice_hides_no_fork_of_others() {
+    fn a_key_written_twice_does_not_hide_a_fork_on_other_keys() {
         let fork = "0 invoke read\n0 ok read [[r x 1] [r y nil]]\n1 invoke read\n1 ok read [[r x nil] [r y 1]]\n";
-        let twice = "2 invoke read\n2 ok read [[r a 1] [r b 1]]\n2 invoke read\n2 ok read [[r a 2] [r b 1]]\n";
-        assert_eq!(anomalies(&LongFork, &format!("{twice}{fork}")), "long-fork");
-        assert_eq!(anomalies(&LongFork, twice), "unknown");
+        let duplicate_writes =
+            "2 invoke read\n2 ok read [[r a 1] [r b 1]]\n2 invoke read\n2 ok read [[r a 2] [r b 1]]\n";
+        assert_eq!(anomalies(&LongFork, &format!("{duplicate_writes}{fork}")), "long-fork");
+        assert_eq!(anomalies(&LongFork, duplicate_writes), "unknown");
     }
 
     #[test]
-    fn agrees_with_every_pair_compared_on_random_reads() {
+    fn agrees_with_brute_force_on_random_reads() {
         let mut counts = [0_u64; 2];
-        for seed in 0..random::histories() {
-            let mut random = SplitMix(seed);
-            let mut read = || (0..4).map(|_| random.below(3)).collect::<Vec<u64>>();
+        for seed in 0..random::history_count() {
+            let mut rng = SplitMix(seed);
+            let mut read = || (0..4).map(|_| rng.below(3)).collect::<Vec<u64>>();
             let reads: Vec<Vec<u64>> = (0..4).map(|_| read()).collect();
             // 0 is unread, 1 nil, 2 written
-            let ahead = |a: &[u64], b: &[u64]| a.iter().zip(b).any(|two| two == (&2, &1));
-            let truth = reads.iter().any(|a| reads.iter().any(|b| ahead(a, b) && ahead(b, a)));
-            let shown = |(key, what): (usize, &u64)| match what {
+            let is_ahead = |a: &[u64], b: &[u64]| a.iter().zip(b).any(|pair| pair == (&2, &1));
+            let has_fork = reads.iter().any(|a| reads.iter().any(|b| is_ahead(a, b) && is_ahead(b, a)));
+            let format_mop = |(key, state): (usize, &u64)| match state {
                 0 => String::new(),
                 1 => format!("[r {key} nil]"),
                 _ => format!("[r {key} 1]"),
             };
-            let line = |read: &Vec<u64>| read.iter().enumerate().map(shown).collect::<String>();
+            let line = |read: &Vec<u64>| read.iter().enumerate().map(format_mop).collect::<String>();
             let lines = |read| format!("0 invoke read\n0 ok read [{}]\n", line(read));
             let lines: String = reads.iter().map(lines).collect();
-            assert_eq!(anomalies(&LongFork, &lines).starts_with("long-fork"), truth, "seed {seed}:\n{lines}");
-            counts[usize::from(truth)] += 1;
+            assert_eq!(anomalies(&LongFork, &lines).starts_with("long-fork"), has_fork, "seed {seed}:\n{lines}");
+            counts[usize::from(has_fork)] += 1;
         }
-        assert!(random::histories() < 20_000 || counts.iter().all(|count| *count > 100), "{counts:?}");
+        assert!(random::history_count() < 20_000 || counts.iter().all(|count| *count > 100), "{counts:?}");
     }
 }

@@ -21,14 +21,12 @@ mod decode;
 mod definitions;
 #[cfg(test)]
 mod definitions_oracle_tests;
-#[cfg(test)]
-mod drawn_tests;
 mod exact;
 pub(crate) mod graph;
 #[cfg(test)]
 mod levels_oracle_tests;
 pub mod long_fork;
-mod lost;
+mod lost_update;
 mod model;
 mod observed;
 #[cfg(test)]
@@ -40,6 +38,8 @@ pub mod plain_sessions;
 pub(crate) mod predicates;
 #[cfg(test)]
 mod predicates_oracle_tests;
+#[cfg(test)]
+mod random_cases_tests;
 mod register;
 pub(crate) mod register_levels;
 mod relation;

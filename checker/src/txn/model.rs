@@ -172,7 +172,7 @@ impl fmt::Display for Model {
 
 /// The worst kind of cycle that a model allows nothing of, in order of generality.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Class {
+enum CycleClass {
     G0,
     G1c,
     Single,
@@ -182,31 +182,31 @@ enum Class {
 
 impl Model {
     /// The model of this name, if there is one.
-    pub fn named(name: &str) -> Option<Model> {
+    pub fn from_name(name: &str) -> Option<Model> {
         Model::ALL.iter().copied().find(|model| model.name() == name)
     }
 
     /// Itself and every model that holds wherever it holds.
     pub fn implied(self) -> BTreeSet<Model> {
-        let mut found = BTreeSet::from([self]);
-        let mut open = vec![self];
-        while let Some(model) = open.pop() {
-            open.extend(model.implies().iter().copied().filter(|weaker| found.insert(*weaker)));
+        let mut models = BTreeSet::from([self]);
+        let mut stack = vec![self];
+        while let Some(model) = stack.pop() {
+            stack.extend(model.implies().iter().copied().filter(|weaker| models.insert(*weaker)));
         }
-        found
+        models
     }
 
     /// Whether it implies anything of real time.
-    pub fn keeps_real_time(self) -> bool {
+    pub fn respects_real_time(self) -> bool {
         self.implied().contains(&Model::StrongReadUncommitted)
     }
 
     /// Whether a history with this anomaly can't be one of this model.
     pub fn forbids(self, anomaly: Anomaly) -> bool {
-        self.implied().iter().any(|model| model.forbids_itself(anomaly))
+        self.implied().iter().any(|model| model.forbids_directly(anomaly))
     }
 
-    fn forbids_itself(self, anomaly: Anomaly) -> bool {
+    fn forbids_directly(self, anomaly: Anomaly) -> bool {
         match anomaly {
             Anomaly::DuplicateElements | Anomaly::CyclicVersions | Anomaly::GarbageRead => {
                 self == Model::ReadUncommitted
@@ -221,17 +221,17 @@ impl Model {
             Anomaly::LostUpdate => {
                 matches!(self, Model::CursorStability | Model::UpdateAtomic | Model::RepeatableRead)
             }
-            Anomaly::G0(scope) => self.forbids_cycle(Class::G0, scope),
-            Anomaly::G1c(scope) => self.forbids_cycle(Class::G1c, scope),
-            Anomaly::GSingle(scope) => self.forbids_cycle(Class::Single, scope),
-            Anomaly::GNonadjacent(scope) => self.forbids_cycle(Class::Nonadjacent, scope),
-            Anomaly::G2Item(scope) => self.forbids_cycle(Class::Item, scope),
+            Anomaly::G0(scope) => self.forbids_cycle(CycleClass::G0, scope),
+            Anomaly::G1c(scope) => self.forbids_cycle(CycleClass::G1c, scope),
+            Anomaly::GSingle(scope) => self.forbids_cycle(CycleClass::Single, scope),
+            Anomaly::GNonadjacent(scope) => self.forbids_cycle(CycleClass::Nonadjacent, scope),
+            Anomaly::G2Item(scope) => self.forbids_cycle(CycleClass::Item, scope),
         }
     }
 
     /// Whether the anomalies that are looked for are all that it forbids: then it holds where none of them is found. Of
     /// the other models that is only known where a model that implies them holds.
-    pub fn is_decided(self) -> bool {
+    pub fn is_decidable(self) -> bool {
         matches!(
             self,
             Model::StrictSerializable
@@ -253,25 +253,25 @@ impl Model {
         )
     }
 
-    fn forbids_cycle(self, class: Class, scope: Scope) -> bool {
-        let (worst, order) = match self {
-            Model::ReadUncommitted => (Class::G0, Scope::Data),
-            Model::StrongSessionReadUncommitted => (Class::G0, Scope::Process),
-            Model::StrongReadUncommitted => (Class::G0, Scope::Realtime),
-            Model::ReadCommitted => (Class::G1c, Scope::Data),
-            Model::StrongSessionReadCommitted => (Class::G1c, Scope::Process),
-            Model::StrongReadCommitted => (Class::G1c, Scope::Realtime),
+    fn forbids_cycle(self, class: CycleClass, scope: Scope) -> bool {
+        let (max_class, max_scope) = match self {
+            Model::ReadUncommitted => (CycleClass::G0, Scope::Data),
+            Model::StrongSessionReadUncommitted => (CycleClass::G0, Scope::Process),
+            Model::StrongReadUncommitted => (CycleClass::G0, Scope::Realtime),
+            Model::ReadCommitted => (CycleClass::G1c, Scope::Data),
+            Model::StrongSessionReadCommitted => (CycleClass::G1c, Scope::Process),
+            Model::StrongReadCommitted => (CycleClass::G1c, Scope::Realtime),
             // Cerone & Gotsman, "Analysing snapshot isolation" (2018), theorem 9, without sessions
-            Model::ConsistentView | Model::ParallelSnapshotIsolation => (Class::Single, Scope::Data),
-            Model::SnapshotIsolation => (Class::Nonadjacent, Scope::Data),
-            Model::StrongSessionSnapshotIsolation => (Class::Nonadjacent, Scope::Process),
-            Model::StrongSnapshotIsolation => (Class::Nonadjacent, Scope::Realtime),
-            Model::RepeatableRead | Model::Serializable => (Class::Item, Scope::Data),
-            Model::StrongSessionSerializable => (Class::Item, Scope::Process),
-            Model::StrictSerializable => (Class::Item, Scope::Realtime),
+            Model::ConsistentView | Model::ParallelSnapshotIsolation => (CycleClass::Single, Scope::Data),
+            Model::SnapshotIsolation => (CycleClass::Nonadjacent, Scope::Data),
+            Model::StrongSessionSnapshotIsolation => (CycleClass::Nonadjacent, Scope::Process),
+            Model::StrongSnapshotIsolation => (CycleClass::Nonadjacent, Scope::Realtime),
+            Model::RepeatableRead | Model::Serializable => (CycleClass::Item, Scope::Data),
+            Model::StrongSessionSerializable => (CycleClass::Item, Scope::Process),
+            Model::StrictSerializable => (CycleClass::Item, Scope::Realtime),
             _ => return false,
         };
-        class <= worst && scope <= order
+        class <= max_class && scope <= max_scope
     }
 }
 
@@ -282,8 +282,9 @@ pub fn ruled_out(anomalies: impl IntoIterator<Item = Anomaly>) -> BTreeSet<Model
 }
 
 /// The strongest models that are not ruled out: none of them is implied by another.
-pub fn strongest(not: &BTreeSet<Model>) -> Vec<Model> {
-    let holds = |model: &Model| !not.contains(model);
-    let covered = |model: Model| Model::ALL.iter().any(|m| *m != model && holds(m) && m.implied().contains(&model));
-    Model::ALL.iter().copied().filter(|model| holds(model) && !covered(*model)).collect()
+pub fn strongest(excluded: &BTreeSet<Model>) -> Vec<Model> {
+    let holds = |model: &Model| !excluded.contains(model);
+    let is_implied_by_another =
+        |model: Model| Model::ALL.iter().any(|m| *m != model && holds(m) && m.implied().contains(&model));
+    Model::ALL.iter().copied().filter(|model| holds(model) && !is_implied_by_another(*model)).collect()
 }

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::append::{Lists, case};
-use super::decode::{Fate, Txns};
+use super::append::{Lists, key_evidence};
+use super::decode::{TxnOutcome, Txns};
 use super::definitions::Read;
 use super::graph::{Builder, RW, WR, WW};
 use super::register::Writes;
@@ -11,127 +11,135 @@ use crate::{Evidence, Value};
 
 /// What the transactions of a history read of whom, and what is known of the order in which they wrote.
 #[derive(Debug, Default)]
-pub(crate) struct Observed {
+pub(crate) struct Observations {
     pub(crate) reads: Vec<Vec<Read>>,
     pub(crate) writes: Vec<BTreeMap<u32, usize>>,
     /// Whether each surely took effect, or was seen to.
-    pub(crate) present: Vec<bool>,
+    pub(crate) took_effect: Vec<bool>,
     /// Of each key the writers whose order is known, the first version first; and those who wrote after them in any order.
-    pub(crate) ordered: BTreeMap<u32, Vec<usize>>,
-    pub(crate) unordered: BTreeMap<u32, Vec<usize>>,
+    pub(crate) ordered_writers: BTreeMap<u32, Vec<usize>>,
+    pub(crate) unordered_writers: BTreeMap<u32, Vec<usize>>,
     /// A transaction that did not read back what it wrote.
-    pub(crate) forgetful: Option<Evidence>,
+    pub(crate) missed_own_write: Option<Evidence>,
 }
 
-impl Observed {
-    fn of(txns: &Txns) -> Observed {
+impl Observations {
+    fn new(txns: &Txns) -> Observations {
         let count = txns.all.len();
-        let present = txns.fates().map(|(_, fate)| fate == Fate::Committed).collect();
+        let took_effect = txns.outcomes().map(|(_, outcome)| outcome == TxnOutcome::Committed).collect();
         let (reads, writes) = (vec![Vec::new(); count], vec![BTreeMap::new(); count]);
-        Observed { reads, writes, present, ..Observed::default() }
+        Observations { reads, writes, took_effect, ..Observations::default() }
     }
 
     /// Notes the writes of a transaction, each key with the place of its first.
-    fn note_writes(&mut self, txns: &Txns, txn: u32) {
-        for (at, mop) in txns.mops(txn).iter().enumerate().filter(|(_, mop)| mop.write) {
-            self.writes[txn as usize].entry(mop.key).or_insert(at);
+    fn record_writes(&mut self, txns: &Txns, txn: u32) {
+        for (position, mop) in txns.mops(txn).iter().enumerate().filter(|(_, mop)| mop.is_write) {
+            self.writes[txn as usize].entry(mop.key).or_insert(position);
         }
     }
 
     /// Notes a read that does not show what its transaction wrote before.
-    fn forgets(&mut self, txns: &Txns, txn: u32, key: u32, value: &Value) {
+    fn record_missed_own_write(&mut self, txns: &Txns, txn: u32, key: u32, value: &Value) {
         let (index, key) = (txns.index(txn), txns.keys[key as usize]);
-        let what = || format!("#{index} read {value} from {key}, which is missing its own earlier write");
-        self.forgetful.get_or_insert_with(|| Evidence {
+        let summary = || format!("#{index} read {value} from {key}, which is missing its own earlier write");
+        self.missed_own_write.get_or_insert_with(|| Evidence {
             anomaly: "internal".to_owned(),
-            ..case(key, what(), vec![index], index)
+            ..key_evidence(key, summary(), vec![index], index)
         });
     }
 
     /// Lists, whose reads show the order of all that they hold. No read may be impossible by itself.
-    pub(crate) fn of_lists(lists: &Lists<'_, '_>) -> Observed {
+    pub(crate) fn from_lists(lists: &Lists<'_, '_>) -> Observations {
         let txns = lists.txns;
-        let mut observed = Observed::of(txns);
+        let mut observed = Observations::new(txns);
         for (key, list) in (0..).zip(&lists.keys) {
-            let possible = |txn: &u32| txns.fate(*txn) != Fate::Aborted;
+            let is_not_aborted = |txn: &u32| txns.outcome(*txn) != TxnOutcome::Aborted;
             let mut ordered: Vec<usize> =
-                list.order.iter().filter_map(|(_, txn)| txn.filter(possible)).map(|txn| txn as usize).collect();
+                list.order.iter().filter_map(|(_, txn)| txn.filter(is_not_aborted)).map(|txn| txn as usize).collect();
             ordered.dedup();
             // what was shown took effect, whether it was answered or not
             for txn in &ordered {
-                observed.present[*txn] = true;
+                observed.took_effect[*txn] = true;
             }
-            observed.ordered.insert(key, ordered);
+            observed.ordered_writers.insert(key, ordered);
         }
         for (key, list) in (0..).zip(&lists.keys) {
-            let ordered = &observed.ordered[&key];
-            let unread = list.appends.iter().filter(|append| append.place.is_none()).map(|append| append.txn as usize);
+            let ordered = &observed.ordered_writers[&key];
+            let unread =
+                list.appends.iter().filter(|append| append.position.is_none()).map(|append| append.txn as usize);
             let unread: BTreeSet<usize> =
-                unread.filter(|txn| observed.present[*txn] && !ordered.contains(txn)).collect();
-            observed.unordered.insert(key, unread.into_iter().collect());
+                unread.filter(|txn| observed.took_effect[*txn] && !ordered.contains(txn)).collect();
+            observed.unordered_writers.insert(key, unread.into_iter().collect());
         }
-        for (txn, _) in txns.fates().filter(|(txn, _)| txns.fate(*txn) != Fate::Aborted) {
-            observed.note_writes(txns, txn);
-            let mut own: BTreeMap<u32, Vec<&Value>> = BTreeMap::new();
-            for (at, mop) in txns.mops(txn).iter().enumerate() {
-                let own = own.entry(mop.key).or_default();
-                if mop.write {
-                    own.push(mop.value);
+        for (txn, _) in txns.outcomes().filter(|(txn, _)| txns.outcome(*txn) != TxnOutcome::Aborted) {
+            observed.record_writes(txns, txn);
+            let mut own_appends: BTreeMap<u32, Vec<&Value>> = BTreeMap::new();
+            for (position, mop) in txns.mops(txn).iter().enumerate() {
+                let own_appends = own_appends.entry(mop.key).or_default();
+                if mop.is_write {
+                    own_appends.push(mop.value);
                     continue;
                 }
-                let shown = mop.list();
-                let rest = shown.len().checked_sub(own.len()).map(|rest| shown.split_at(rest));
-                let others = if let Some((others, _)) = rest.filter(|(_, last)| last.iter().eq(own.iter().copied())) {
-                    others
+                let elements = mop.list();
+                let split = elements.len().checked_sub(own_appends.len()).map(|split| elements.split_at(split));
+                let foreign_prefix = if let Some((foreign_prefix, _)) =
+                    split.filter(|(_, last)| last.iter().eq(own_appends.iter().copied()))
+                {
+                    foreign_prefix
                 } else {
-                    observed.forgets(txns, txn, mop.key, mop.value);
-                    shown
+                    observed.record_missed_own_write(txns, txn, mop.key, mop.value);
+                    elements
                 };
                 let list = &lists.keys[mop.key as usize];
-                let from = others.last().and_then(|last| list.append(last)).map(|append| append.txn as usize);
+                let from =
+                    foreign_prefix.last().and_then(|last| list.find_append(last)).map(|append| append.txn as usize);
                 if from != Some(txn as usize) {
-                    observed.reads[txn as usize].push(Read { key: mop.key, from, at });
+                    observed.reads[txn as usize].push(Read { key: mop.key, from, position });
                 }
             }
         }
         observed
     }
 
-    /// Registers, of whose versions no order is known. `None` if some read is impossible by itself. What a key held before the
-    /// history, by `held`, is its initial version.
-    pub(crate) fn of_registers(txns: &Txns, writes: &Writes, held: &BTreeMap<u32, &Value>) -> Option<Observed> {
-        let mut observed = Observed::of(txns);
-        for (txn, _) in txns.fates() {
-            let mut own: BTreeMap<u32, &Value> = BTreeMap::new();
-            for (at, mop) in txns.mops(txn).iter().enumerate() {
-                if mop.write {
-                    own.insert(mop.key, mop.value);
+    /// Registers, of whose versions no order is known. `None` if some read is impossible by itself. What a key held
+    /// before the history, by `initial_values`, is its initial version.
+    pub(crate) fn from_registers(
+        txns: &Txns,
+        writes: &Writes,
+        initial_values: &BTreeMap<u32, &Value>,
+    ) -> Option<Observations> {
+        let mut observed = Observations::new(txns);
+        for (txn, _) in txns.outcomes() {
+            let mut own_writes: BTreeMap<u32, &Value> = BTreeMap::new();
+            for (position, mop) in txns.mops(txn).iter().enumerate() {
+                if mop.is_write {
+                    own_writes.insert(mop.key, mop.value);
                     continue;
                 }
-                match own.get(&mop.key) {
-                    Some(written) if *written == mop.value => continue,
-                    Some(_) => observed.forgets(txns, txn, mop.key, mop.value),
+                match own_writes.get(&mop.key) {
+                    Some(written_value) if *written_value == mop.value => continue,
+                    Some(_) => observed.record_missed_own_write(txns, txn, mop.key, mop.value),
                     None => {}
                 }
-                let is_initial = mop.value.is_nil() || held.get(&mop.key) == Some(&mop.value);
+                let is_initial = mop.value.is_nil() || initial_values.get(&mop.key) == Some(&mop.value);
                 let from = match writes.writer(mop.key, mop.value) {
                     _ if is_initial => None,
-                    Some((author, false)) if author != txn && txns.fate(author) != Fate::Aborted => {
-                        Some(author as usize)
+                    Some((writer, false)) if writer != txn && txns.outcome(writer) != TxnOutcome::Aborted => {
+                        Some(writer as usize)
                     }
                     _ => return None,
                 };
                 if let Some(from) = from {
-                    observed.present[from] = true;
+                    observed.took_effect[from] = true;
                 }
-                observed.reads[txn as usize].push(Read { key: mop.key, from, at });
+                observed.reads[txn as usize].push(Read { key: mop.key, from, position });
             }
         }
-        for (txn, _) in txns.fates().filter(|(_, fate)| *fate != Fate::Aborted) {
-            observed.note_writes(txns, txn);
-            if observed.present[txn as usize] {
+        for (txn, _) in txns.outcomes().filter(|(_, outcome)| *outcome != TxnOutcome::Aborted) {
+            observed.record_writes(txns, txn);
+            if observed.took_effect[txn as usize] {
                 for key in observed.writes[txn as usize].keys() {
-                    observed.unordered.entry(*key).or_default().push(txn as usize);
+                    observed.unordered_writers.entry(*key).or_default().push(txn as usize);
                 }
             }
         }
@@ -139,33 +147,36 @@ impl Observed {
     }
 
     /// The dependencies that are known, besides the orders that need no data.
-    pub(crate) fn edges(&self, graph: &mut Builder) {
-        let small = |txn: usize| u32::try_from(txn).expect("transactions are counted in 32 bits");
-        let keys: BTreeSet<u32> = self.ordered.keys().chain(self.unordered.keys()).copied().collect();
+    pub(crate) fn add_edges(&self, graph: &mut Builder) {
+        let to_u32 = |txn: usize| u32::try_from(txn).expect("transactions are counted in 32 bits");
+        let keys: BTreeSet<u32> = self.ordered_writers.keys().chain(self.unordered_writers.keys()).copied().collect();
         let mut readers: BTreeMap<(u32, Option<usize>), Vec<u32>> = BTreeMap::new();
         for (reader, reads) in self.reads.iter().enumerate() {
             for read in reads {
-                read.from.into_iter().for_each(|from| graph.edge(small(from), small(reader), WR));
-                readers.entry((read.key, read.from)).or_default().push(small(reader));
+                read.from.into_iter().for_each(|from| graph.add_edge(to_u32(from), to_u32(reader), WR));
+                readers.entry((read.key, read.from)).or_default().push(to_u32(reader));
             }
         }
-        let none = Vec::new();
+        let no_writers = Vec::new();
         for key in keys {
-            let (ordered, after) = (self.ordered.get(&key).unwrap_or(&none), self.unordered.get(&key).unwrap_or(&none));
-            let after: Vec<u32> = after.iter().map(|txn| small(*txn)).collect();
-            let mut before = None;
+            let (ordered, unordered_writers) = (
+                self.ordered_writers.get(&key).unwrap_or(&no_writers),
+                self.unordered_writers.get(&key).unwrap_or(&no_writers),
+            );
+            let unordered_writers: Vec<u32> = unordered_writers.iter().map(|txn| to_u32(*txn)).collect();
+            let mut previous_writer = None;
             for writer in ordered {
-                let missed = readers.get(&(key, before)).into_iter().flatten();
-                missed.for_each(|reader| graph.edge(*reader, small(*writer), RW));
-                if let Some(before) = before {
-                    graph.edge(small(before), small(*writer), WW);
+                let previous_readers = readers.get(&(key, previous_writer)).into_iter().flatten();
+                previous_readers.for_each(|reader| graph.add_edge(*reader, to_u32(*writer), RW));
+                if let Some(previous_writer) = previous_writer {
+                    graph.add_edge(to_u32(previous_writer), to_u32(*writer), WW);
                 }
-                before = Some(*writer);
+                previous_writer = Some(*writer);
             }
-            for txn in before.iter().flat_map(|_| &after) {
-                graph.edge(small(before.expect("the list is not empty")), *txn, WW);
+            for txn in previous_writer.iter().flat_map(|_| &unordered_writers) {
+                graph.add_edge(to_u32(previous_writer.expect("the list is not empty")), *txn, WW);
             }
-            graph.fan(readers.get(&(key, before)).map_or(&[], Vec::as_slice), &after, RW);
+            graph.connect_all(readers.get(&(key, previous_writer)).map_or(&[], Vec::as_slice), &unordered_writers, RW);
         }
     }
 }

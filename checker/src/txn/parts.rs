@@ -4,226 +4,251 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::decode::{Fate, Txns};
-use super::definitions::{Dependencies, Flaw, Part, Read};
-use super::graph::{Graph, PROCESS, REALTIME, RW, WR, WW, Walk};
+use super::decode::{TxnOutcome, Txns};
+use super::definitions::{Dependencies, Read, Subhistory, Violation};
+use super::graph::{Graph, PROCESS, REALTIME, RW, Traversal, WR, WW};
 use super::model::{Model, Scope};
-use super::observed::Observed;
+use super::observed::Observations;
 use crate::{Cause, Evidence, Verdict};
 
 /// Larger parts are left to the search for cycles.
-const MOST_TXNS: usize = 512;
+const MAX_COMPONENT_TXNS: usize = 512;
 /// So many orders of versions are tried in a part.
-const MOST_ORDERS: usize = 5_040;
+const MAX_VERSION_ORDERS: usize = 5_040;
 /// As many transactions without a known order of versions are judged as one part.
-const MOST_AT_ONCE: usize = 16;
+const MAX_WHOLE_HISTORY_TXNS: usize = 16;
 /// As much work is done on a part, in steps that each look at 64 pairs of transactions.
-const MOST_WORK: usize = 60_000_000;
+const MAX_WORK_STEPS: usize = 60_000_000;
 
 /// What is known of each level; one that is missing was not decided.
-pub(crate) type Decided = BTreeMap<Model, Verdict>;
+pub(crate) type LevelVerdicts = BTreeMap<Model, Verdict>;
 
-impl Observed {
+impl Observations {
     /// Decides every level that it can, where `graph` has the dependencies of these transactions and their orders.
-    pub(crate) fn decide(&self, txns: &Txns, graph: &Graph) -> Decided {
-        let mut decided = Decided::new();
+    pub(crate) fn decide(&self, txns: &Txns, graph: &Graph) -> LevelVerdicts {
+        let mut verdicts = LevelVerdicts::new();
         for (scope, order) in [(Scope::Data, 0), (Scope::Process, PROCESS), (Scope::Realtime, REALTIME)] {
             let levels: Vec<Model> = Model::ALL.iter().copied().filter(|level| level.scope() == scope).collect();
-            let mut open: BTreeMap<Model, Verdict> = levels.into_iter().map(|level| (level, Verdict::VALID)).collect();
+            let mut scope_verdicts: BTreeMap<Model, Verdict> =
+                levels.into_iter().map(|level| (level, Verdict::VALID)).collect();
             for members in self.components(graph, WW | WR | RW | order) {
-                let found = if members.len() > MOST_TXNS { None } else { self.part(txns, &members, scope).ways() };
-                for (level, verdict) in open.iter_mut().filter(|(_, verdict)| !verdict.is_invalid()) {
-                    let here = found.as_ref().map(|ways| judge(ways, *level, txns, &members));
-                    match here {
+                let candidates = if members.len() > MAX_COMPONENT_TXNS {
+                    None
+                } else {
+                    self.subhistory(txns, &members, scope).all_version_orders()
+                };
+                for (level, verdict) in scope_verdicts.iter_mut().filter(|(_, verdict)| !verdict.is_invalid()) {
+                    let component_result = candidates
+                        .as_ref()
+                        .map(|candidate_orders| check_level(candidate_orders, *level, txns, &members));
+                    match component_result {
                         Some(None) => {}
                         Some(Some(evidence)) => *verdict = Verdict::Invalid(vec![evidence]),
-                        None => *verdict = Verdict::Unknown(Cause::States(MOST_TXNS as u64)),
+                        None => *verdict = Verdict::Unknown(Cause::States(MAX_COMPONENT_TXNS as u64)),
                     }
                 }
             }
-            decided.extend(open.into_iter().filter(|(_, verdict)| !matches!(verdict, Verdict::Unknown(_))));
+            verdicts.extend(scope_verdicts.into_iter().filter(|(_, verdict)| !matches!(verdict, Verdict::Unknown(_))));
         }
-        decided.extend(self.forgotten());
-        decided
+        verdicts.extend(self.own_write_violations());
+        verdicts
     }
 
     /// The levels that are broken because a transaction did not read back what it wrote.
-    pub(crate) fn forgotten(&self) -> Decided {
-        let all = Model::ALL.iter().copied().filter(|level| level.reads_own_writes());
-        let broken = |evidence: &Evidence| all.map(|level| (level, Verdict::Invalid(vec![evidence.clone()]))).collect();
-        self.forgetful.as_ref().map_or_else(Decided::new, broken)
+    pub(crate) fn own_write_violations(&self) -> LevelVerdicts {
+        let affected_levels = Model::ALL.iter().copied().filter(|level| level.reads_own_writes());
+        let to_verdicts = |evidence: &Evidence| {
+            affected_levels.map(|level| (level, Verdict::Invalid(vec![evidence.clone()]))).collect()
+        };
+        self.missed_own_write.as_ref().map_or_else(LevelVerdicts::new, to_verdicts)
     }
 
     /// Decides every level by trying every order of versions; `None` if there are too many.
-    pub(crate) fn decide_whole(&self, txns: &Txns) -> Option<Decided> {
-        let members: Vec<usize> = (0..self.present.len()).filter(|txn| self.present[*txn]).collect();
-        if members.len() > MOST_AT_ONCE {
+    pub(crate) fn decide_exhaustively(&self, txns: &Txns) -> Option<LevelVerdicts> {
+        let members: Vec<usize> = (0..self.took_effect.len()).filter(|txn| self.took_effect[*txn]).collect();
+        if members.len() > MAX_WHOLE_HISTORY_TXNS {
             return None;
         }
-        let mut decided = Decided::new();
+        let mut verdicts = LevelVerdicts::new();
         for scope in [Scope::Data, Scope::Process, Scope::Realtime] {
-            let ways = self.part(txns, &members, scope).ways()?;
+            let candidate_orders = self.subhistory(txns, &members, scope).all_version_orders()?;
             for level in Model::ALL.iter().copied().filter(|level| level.scope() == scope) {
-                let evidence = judge(&ways, level, txns, &members);
-                decided.insert(level, evidence.map_or(Verdict::VALID, |evidence| Verdict::Invalid(vec![evidence])));
+                let evidence = check_level(&candidate_orders, level, txns, &members);
+                verdicts.insert(level, evidence.map_or(Verdict::VALID, |evidence| Verdict::Invalid(vec![evidence])));
             }
         }
-        decided.extend(self.forgotten());
-        Some(decided)
+        verdicts.extend(self.own_write_violations());
+        Some(verdicts)
     }
 
     /// The same, all versions in the order in which their transactions committed.
-    pub(crate) fn in_order(&self, commits: &[usize]) -> Observed {
+    pub(crate) fn with_commit_order(&self, commits: &[usize]) -> Observations {
         let mut ordered: BTreeMap<u32, Vec<usize>> = BTreeMap::new();
         for txn in commits {
             for key in self.writes[*txn].keys() {
                 ordered.entry(*key).or_default().push(*txn);
             }
         }
-        let (reads, writes, present) = (self.reads.clone(), self.writes.clone(), self.present.clone());
-        Observed { reads, writes, present, ordered, unordered: BTreeMap::new(), forgetful: self.forgetful.clone() }
+        let (reads, writes, present) = (self.reads.clone(), self.writes.clone(), self.took_effect.clone());
+        Observations {
+            reads,
+            writes,
+            took_effect: present,
+            ordered_writers: ordered,
+            unordered_writers: BTreeMap::new(),
+            missed_own_write: self.missed_own_write.clone(),
+        }
     }
 
     /// The transactions of each component that has several.
     fn components(&self, graph: &Graph, mask: u8) -> Vec<Vec<usize>> {
-        let (component, sizes) = graph.components(Walk { mask, apart: false });
+        let (component, sizes) = graph.components(Traversal { mask, no_adjacent_rw: false });
         let mut members: BTreeMap<u32, Vec<usize>> = BTreeMap::new();
-        for (txn, name) in component.iter().enumerate().take(self.present.len()) {
-            if sizes[*name as usize] > 1 && self.present[txn] {
-                members.entry(*name).or_default().push(txn);
+        for (txn, component_id) in component.iter().enumerate().take(self.took_effect.len()) {
+            if sizes[*component_id as usize] > 1 && self.took_effect[txn] {
+                members.entry(*component_id).or_default().push(txn);
             }
         }
         members.into_values().filter(|members| members.len() > 1).collect()
     }
 
     /// All that is known between these transactions, which are in order.
-    pub(crate) fn part(&self, txns: &Txns, members: &[usize], scope: Scope) -> Open {
-        let local = |txn: &usize| members.binary_search(txn).ok();
+    pub(crate) fn subhistory(&self, txns: &Txns, members: &[usize], scope: Scope) -> PartiallyOrdered {
+        let local_index = |txn: &usize| members.binary_search(txn).ok();
         let reads = members.iter().map(|txn| {
-            let here = |read: &Read| Read { from: read.from.as_ref().and_then(local), ..*read };
-            self.reads[*txn].iter().map(here).collect()
+            let localize = |read: &Read| Read { from: read.from.as_ref().and_then(local_index), ..*read };
+            self.reads[*txn].iter().map(localize).collect()
         });
-        let mut part = Part {
+        let mut subhistory = Subhistory {
             reads: reads.collect(),
             writes: members.iter().map(|txn| self.writes[*txn].clone()).collect(),
-            ..Part::default()
+            ..Subhistory::default()
         };
-        let keys: BTreeSet<u32> = part.writes.iter().flat_map(BTreeMap::keys).copied().collect();
-        let here =
-            |writers: Option<&Vec<usize>>| writers.into_iter().flatten().filter_map(local).collect::<Vec<usize>>();
+        let keys: BTreeSet<u32> = subhistory.writes.iter().flat_map(BTreeMap::keys).copied().collect();
+        let localize = |writers: Option<&Vec<usize>>| {
+            writers.into_iter().flatten().filter_map(local_index).collect::<Vec<usize>>()
+        };
         let mut unordered = Vec::new();
         for key in keys {
-            part.versions.insert(key, here(self.ordered.get(&key)));
-            unordered.push((key, here(self.unordered.get(&key))));
+            subhistory.versions.insert(key, localize(self.ordered_writers.get(&key)));
+            unordered.push((key, localize(self.unordered_writers.get(&key))));
         }
-        for (first, then) in (0..members.len()).flat_map(|first| (0..members.len()).map(move |then| (first, then))) {
-            let (a, b) = (&txns.all[members[first]], &txns.all[members[then]]);
+        for (first, second) in
+            (0..members.len()).flat_map(|first| (0..members.len()).map(move |second| (first, second)))
+        {
+            let (a, b) = (&txns.all[members[first]], &txns.all[members[second]]);
             let is_before = match scope {
                 Scope::Data => false,
-                Scope::Process => a.process == b.process && a.fate == Fate::Committed && a.invoked_at < b.invoked_at,
-                Scope::Realtime => a.completed_at.is_some_and(|answered| answered < b.invoked_at),
+                Scope::Process => {
+                    a.process == b.process && a.outcome == TxnOutcome::Committed && a.invoked_at < b.invoked_at
+                }
+                Scope::Realtime => a.completed_at.is_some_and(|completed_at| completed_at < b.invoked_at),
             };
             if is_before {
-                part.before.push((first, then));
+                subhistory.order_edges.push((first, second));
             }
         }
         unordered.retain(|(_, writers)| !writers.is_empty());
-        Open { part, unordered }
+        PartiallyOrdered { subhistory, unordered }
     }
 }
 
 /// A part in which some versions may come in any order after the others.
-pub(crate) struct Open {
-    part: Part,
+pub(crate) struct PartiallyOrdered {
+    subhistory: Subhistory,
     unordered: Vec<(u32, Vec<usize>)>,
 }
 
-impl Open {
+impl PartiallyOrdered {
     /// How many orders there are, if few enough to try them.
-    pub(crate) fn count(&self) -> Option<usize> {
-        let size = self.part.reads.len();
+    pub(crate) fn order_count(&self) -> Option<usize> {
+        let size = self.subhistory.reads.len();
         let work = (size * size * size.div_ceil(64)).max(1);
         let orders = self.unordered.iter().try_fold(1_usize, |orders, (_, writers)| {
             let factorial = (2..=writers.len()).try_fold(1_usize, usize::checked_mul)?;
             orders.checked_mul(factorial)
         });
-        orders.filter(|orders| *orders <= MOST_ORDERS && orders.saturating_mul(work) <= MOST_WORK)
+        orders.filter(|orders| *orders <= MAX_VERSION_ORDERS && orders.saturating_mul(work) <= MAX_WORK_STEPS)
     }
 
     /// The part with every order of its versions.
-    fn ways(self) -> Option<Vec<Part>> {
-        self.count()?;
-        let mut ways = vec![self.part.clone()];
+    fn all_version_orders(self) -> Option<Vec<Subhistory>> {
+        self.order_count()?;
+        let mut candidate_orders = vec![self.subhistory.clone()];
         for (key, writers) in &self.unordered {
-            let mut more = Vec::new();
-            for way in &ways {
+            let mut extended = Vec::new();
+            for candidate in &candidate_orders {
                 for order in permutations(writers) {
-                    let mut way = way.clone();
-                    way.versions.entry(*key).or_default().extend(order);
-                    more.push(way);
+                    let mut candidate = candidate.clone();
+                    candidate.versions.entry(*key).or_default().extend(order);
+                    extended.push(candidate);
                 }
             }
-            ways = more;
+            candidate_orders = extended;
         }
-        Some(ways)
+        Some(candidate_orders)
     }
 }
 
 /// Evidence against `level`, unless some of these orders of versions satisfies it.
-fn judge(ways: &[Part], level: Model, txns: &Txns, members: &[usize]) -> Option<Evidence> {
-    let mut first = None;
-    for way in ways {
-        let flaw = Dependencies::of(way).flaw(level)?;
-        first.get_or_insert(flaw);
+fn check_level(candidate_orders: &[Subhistory], level: Model, txns: &Txns, members: &[usize]) -> Option<Evidence> {
+    let mut first_violation = None;
+    for candidate in candidate_orders {
+        let violation = Dependencies::new(candidate).find_violation(level)?;
+        first_violation.get_or_insert(violation);
     }
-    first.map(|flaw| evidence(level, &flaw, txns, members, ways.len()))
+    first_violation.map(|violation| evidence(level, &violation, txns, members, candidate_orders.len()))
 }
 
 fn permutations(items: &[usize]) -> Vec<Vec<usize>> {
     if items.len() < 2 {
         return vec![items.to_vec()];
     }
-    let starting_with = |at: usize| {
+    let starting_with = |index: usize| {
         let mut rest = items.to_vec();
-        let first = rest.remove(at);
+        let first = rest.remove(index);
         permutations(&rest).into_iter().map(move |rest| [&[first][..], &rest].concat())
     };
     (0..items.len()).flat_map(starting_with).collect()
 }
 
-fn evidence(level: Model, flaw: &Flaw, txns: &Txns, members: &[usize], orders: usize) -> Evidence {
-    let number = |txn: &usize| u32::try_from(members[*txn]).expect("transactions are counted in 32 bits");
-    let index = |txn: &usize| txns.index(number(txn));
-    let (summary, involved) = match flaw {
-        Flaw::Cycle(cycle) => {
-            let around: Vec<String> = cycle.iter().chain(cycle.first()).map(|txn| format!("#{}", index(txn))).collect();
+fn evidence(level: Model, violation: &Violation, txns: &Txns, members: &[usize], order_count: usize) -> Evidence {
+    let txn_id = |txn: &usize| u32::try_from(members[*txn]).expect("transactions are counted in 32 bits");
+    let index = |txn: &usize| txns.index(txn_id(txn));
+    let (summary, involved) = match violation {
+        Violation::Cycle(cycle) => {
+            let cycle_labels: Vec<String> =
+                cycle.iter().chain(cycle.first()).map(|txn| format!("#{}", index(txn))).collect();
             (
                 format!(
                     "these transactions violate {level}, because their dependencies form a cycle: {}",
-                    around.join(" → ")
+                    cycle_labels.join(" → ")
                 ),
                 cycle.clone(),
             )
         }
-        Flaw::Missed { reader, key, missed } => {
+        Violation::MissedWrite { reader, key, missed } => {
             let (a, b, key) = (index(missed), index(reader), txns.keys[*key as usize]);
-            let what = format!("#{b} read {key} without seeing the write of #{a}, which {level} requires it to see");
-            (what, vec![*missed, *reader])
+            let message = format!("#{b} read {key} without seeing the write of #{a}, which {level} requires it to see");
+            (message, vec![*missed, *reader])
         }
     };
-    let tried =
-        if orders > 1 { format!(" (all {orders} possible version orders have a violation)") } else { String::new() };
+    let orders_note = if order_count > 1 {
+        format!(" (all {order_count} possible version orders have a violation)")
+    } else {
+        String::new()
+    };
     let mut operations: Vec<u64> = involved.iter().map(index).collect();
     operations.sort_unstable();
     operations.dedup();
-    let mut shown: Vec<u32> = involved.iter().map(number).collect();
-    shown.sort_unstable();
-    shown.dedup();
+    let mut involved_txns: Vec<u32> = involved.iter().map(txn_id).collect();
+    involved_txns.sort_unstable();
+    involved_txns.dedup();
     Evidence {
         anomaly: format!("not-{level}"),
-        summary: summary + &tried,
+        summary: summary + &orders_note,
         operations,
-        steps: shown.into_iter().map(|txn| super::analysis::describe_txn(txns, txn)).collect(),
+        steps: involved_txns.into_iter().map(|txn| super::analysis::describe_txn(txns, txn)).collect(),
         ..Evidence::default()
     }
 }

@@ -19,7 +19,7 @@ enum Predicate<'h> {
 }
 
 impl<'h> Predicate<'h> {
-    fn of(value: &'h Value) -> Option<Predicate<'h>> {
+    fn parse(value: &'h Value) -> Option<Predicate<'h>> {
         match value {
             Value::Bool(true) => Some(Predicate::All),
             Value::Text(text) if &**text == "true" => Some(Predicate::All),
@@ -38,7 +38,7 @@ impl<'h> Predicate<'h> {
     fn matches(&self, value: &Value) -> bool {
         match self {
             Predicate::All => true,
-            Predicate::Equal(wanted) => *wanted == value,
+            Predicate::Equal(expected) => *expected == value,
             Predicate::Remainder(divisor, remainder) => {
                 value.as_int().is_some_and(|value| value.rem_euclid(*divisor) == *remainder)
             }
@@ -50,23 +50,23 @@ impl<'h> Predicate<'h> {
 const DELETED: &str = "deleted";
 
 /// The names of steps that only such histories have.
-const STEPS: [&str; 3] = ["rp", "insert", "delete"];
+const PREDICATE_STEPS: [&str; 3] = ["rp", "insert", "delete"];
 
 /// A history without predicates.
-pub(crate) struct Items {
+pub(crate) struct ItemHistories {
     /// What predicates saw is read by items.
-    pub(crate) all: History,
+    pub(crate) with_predicates: History,
     /// What predicates saw is left out.
-    pub(crate) without: History,
+    pub(crate) without_predicates: History,
 }
 
 /// One version of a key: which operation wrote it, if any, and the value; none where the key is not there.
 type Version = (Option<usize>, Option<Value>);
 
 /// The versions that each key had, in no order.
-type Universe = BTreeMap<Value, Vec<Version>>;
+type VersionsByKey = BTreeMap<Value, Vec<Version>>;
 
-fn step(step: &Value) -> Option<(&str, &Value, Option<&Value>)> {
+fn parse_step(step: &Value) -> Option<(&str, &Value, Option<&Value>)> {
     match step.as_list()? {
         [f, key] => Some((f.as_text()?, key, None)),
         [f, key, value] => Some((f.as_text()?, key, Some(value).filter(|value| !value.is_nil()))),
@@ -74,54 +74,63 @@ fn step(step: &Value) -> Option<(&str, &Value, Option<&Value>)> {
     }
 }
 
-fn steps(transaction: &Value) -> impl Iterator<Item = (&str, &Value, Option<&Value>)> {
-    transaction.as_list().unwrap_or_default().iter().filter_map(step)
+fn parse_steps(transaction: &Value) -> impl Iterator<Item = (&str, &Value, Option<&Value>)> {
+    transaction.as_list().unwrap_or_default().iter().filter_map(parse_step)
 }
 
 /// The history by items, if it has predicates; an `Err` says why nobody can tell what they saw.
-pub(crate) fn by_items(history: &History) -> Option<Result<Items, String>> {
-    let is_one = |event: &Event| &*event.f == "init" || steps(&event.value).any(|(f, ..)| STEPS.contains(&f));
-    history.events.iter().any(|event| event.client().is_some() && is_one(event)).then(|| {
+pub(crate) fn to_item_histories(history: &History) -> Option<Result<ItemHistories, String>> {
+    let uses_predicates =
+        |event: &Event| &*event.f == "init" || parse_steps(&event.value).any(|(f, ..)| PREDICATE_STEPS.contains(&f));
+    history.events.iter().any(|event| event.client().is_some() && uses_predicates(event)).then(|| {
         let operations = history.operations().map_err(|error| error.to_string())?;
-        let (universe, is_filled) = (universe(&operations), begins_with_init(&operations));
+        let (versions_by_key, is_initialized) = (collect_versions(&operations), begins_with_init(&operations));
         let convert = |with_predicates: bool| {
             let mut items = history.clone();
-            for (number, operation) in operations.iter().enumerate() {
-                let ends = [Some((operation.invoked_at, false)), operation.completed_at.map(|at| (at, true))];
-                for (at, is_end) in ends.into_iter().flatten() {
-                    let event = &mut items.events[at];
-                    let is_seen = is_end && event.kind == Kind::Ok;
-                    let reader = Reader {
-                        universe: &universe,
-                        number,
+            for (operation_number, operation) in operations.iter().enumerate() {
+                let event_positions =
+                    [Some((operation.invoked_at, false)), operation.completed_at.map(|position| (position, true))];
+                for (position, is_completion) in event_positions.into_iter().flatten() {
+                    let event = &mut items.events[position];
+                    let has_results = is_completion && event.kind == Kind::Ok;
+                    let converter = TxnConverter {
+                        versions_by_key: &versions_by_key,
+                        operation_number,
                         index: operation.index(),
-                        is_seen,
-                        is_filled,
+                        has_results,
+                        is_initialized,
                         with_predicates,
                     };
-                    event.value =
-                        if &*event.f == "init" { initial(&event.value) } else { reader.items(&event.value)? };
+                    event.value = if &*event.f == "init" {
+                        initial_writes(&event.value)
+                    } else {
+                        converter.convert(&event.value)?
+                    };
                     event.f = "txn".into();
                 }
             }
             Ok::<History, String>(items)
         };
-        Ok(Items { all: convert(true)?, without: convert(false)? })
+        Ok(ItemHistories { with_predicates: convert(true)?, without_predicates: convert(false)? })
     })
 }
 
 /// The levels of a history by items: the definition of repeatable read does not look at predicates.
-pub(crate) fn levels(items: &Items, of: impl Fn(&History) -> BTreeMap<Model, Verdict>) -> BTreeMap<Model, Verdict> {
-    let (mut levels, without) = (of(&items.all), of(&items.without));
+pub(crate) fn levels(
+    items: &ItemHistories,
+    check_levels: impl Fn(&History) -> BTreeMap<Model, Verdict>,
+) -> BTreeMap<Model, Verdict> {
+    let (mut levels, item_only_levels) =
+        (check_levels(&items.with_predicates), check_levels(&items.without_predicates));
     // what is committed is read by predicates too
-    let committed = levels[&Model::ReadCommitted].clone();
-    let repeatable = &without[&Model::RepeatableRead];
-    let is_open = !committed.is_invalid() && !matches!(repeatable, Verdict::Valid { .. });
-    levels.insert(Model::RepeatableRead, if is_open { repeatable.clone() } else { committed });
+    let read_committed = levels[&Model::ReadCommitted].clone();
+    let repeatable_read = &item_only_levels[&Model::RepeatableRead];
+    let use_item_verdict = !read_committed.is_invalid() && !matches!(repeatable_read, Verdict::Valid { .. });
+    levels.insert(Model::RepeatableRead, if use_item_verdict { repeatable_read.clone() } else { read_committed });
     for (level, verdict) in &mut levels {
-        let is_of_items = without.get(level).is_none_or(Verdict::is_invalid);
-        if let (Verdict::Invalid(all), false) = (verdict, is_of_items) {
-            for evidence in all {
+        let is_item_anomaly = item_only_levels.get(level).is_none_or(Verdict::is_invalid);
+        if let (Verdict::Invalid(violations), false) = (verdict, is_item_anomaly) {
+            for evidence in violations {
                 evidence.anomaly = evidence.anomaly.replace("-item", "");
             }
         }
@@ -130,113 +139,117 @@ pub(crate) fn levels(items: &Items, of: impl Fn(&History) -> BTreeMap<Model, Ver
 }
 
 /// What is said of each level where nobody can tell what a predicate saw.
-pub(crate) fn undecided(why: &str) -> BTreeMap<Model, Verdict> {
-    Model::ALL.iter().map(|level| (*level, Verdict::Unknown(Cause::Undecided(why.to_owned())))).collect()
+pub(crate) fn undecided(reason: &str) -> BTreeMap<Model, Verdict> {
+    Model::ALL.iter().map(|level| (*level, Verdict::Unknown(Cause::Undecided(reason.to_owned())))).collect()
 }
 
 /// Who sees what the database held at first has read this key: so no version is older, whatever a level says of time.
-const INITIAL: &str = "the `init` marker";
+const INIT_MARKER_KEY: &str = "the `init` marker";
 
 /// What the database held at first, as writes.
-fn initial(held: &Value) -> Value {
-    let write = |(key, value): (&Value, &Value)| item("w", key, value.clone());
-    let marked = [item("w", &Value::text(INITIAL), Value::Bool(true))];
-    Value::list(held.as_map().into_iter().flatten().map(write).chain(marked))
+fn initial_writes(contents: &Value) -> Value {
+    let write = |(key, value): (&Value, &Value)| item_step("w", key, value.clone());
+    let marker_write = [item_step("w", &Value::text(INIT_MARKER_KEY), Value::Bool(true))];
+    Value::list(contents.as_map().into_iter().flatten().map(write).chain(marker_write))
 }
 
 /// Whether the database was filled before all else, and something was read then.
 fn begins_with_init(operations: &[Operation<'_>]) -> bool {
-    let reads = |operation: &Operation<'_>| steps(&operation.invocation.value).any(|(f, ..)| matches!(f, "r" | "rp"));
+    let has_reads =
+        |operation: &Operation<'_>| parse_steps(&operation.invocation.value).any(|(f, ..)| matches!(f, "r" | "rp"));
     operations.split_first().is_some_and(|(first, others)| {
-        let is_before = first.completed_at.is_some_and(|end| others.iter().all(|other| end < other.invoked_at));
+        let precedes_others = first.completed_at.is_some_and(|end| others.iter().all(|other| end < other.invoked_at));
         &*first.invocation.f == "init"
-            && is_before
+            && precedes_others
             && matches!(first.outcome(), Outcome::Ok(_))
-            && others.iter().any(reads)
+            && others.iter().any(has_reads)
     })
 }
 
-fn item(f: &str, key: &Value, value: Value) -> Value {
+fn item_step(f: &str, key: &Value, value: Value) -> Value {
     Value::list([Value::text(f), key.clone(), value])
 }
 
-fn universe(operations: &[Operation<'_>]) -> Universe {
-    let (mut universe, mut initial) = (Universe::new(), BTreeSet::new());
-    for (number, operation) in operations.iter().enumerate() {
+fn collect_versions(operations: &[Operation<'_>]) -> VersionsByKey {
+    let (mut versions_by_key, mut initial_keys) = (VersionsByKey::new(), BTreeSet::new());
+    for (operation_number, operation) in operations.iter().enumerate() {
         let may_have_written = operation.outcome() != Outcome::Fail;
         let value = &operation.invocation.value;
         if &*operation.invocation.f == "init" {
             for (key, value) in value.as_map().into_iter().flatten().filter(|_| may_have_written) {
-                universe.entry(key.clone()).or_default().push((Some(number), Some(value.clone())));
-                initial.insert(key.clone());
+                versions_by_key.entry(key.clone()).or_default().push((Some(operation_number), Some(value.clone())));
+                initial_keys.insert(key.clone());
             }
             continue;
         }
-        for (f, key, value) in steps(value).filter(|(f, ..)| *f != "rp") {
-            let versions = universe.entry(key.clone()).or_default();
+        for (f, key, value) in parse_steps(value).filter(|(f, ..)| *f != "rp") {
+            let versions = versions_by_key.entry(key.clone()).or_default();
             if f != "r" && may_have_written {
-                versions.push((Some(number), value.filter(|_| f != "delete").cloned()));
+                versions.push((Some(operation_number), value.filter(|_| f != "delete").cloned()));
             }
         }
     }
     // what was there at first was never seen missing
-    for (_, versions) in universe.iter_mut().filter(|(key, _)| !initial.contains(key)) {
+    for (_, versions) in versions_by_key.iter_mut().filter(|(key, _)| !initial_keys.contains(key)) {
         versions.push((None, None));
     }
-    universe
+    versions_by_key
 }
 
 /// An end of a transaction.
-struct Reader<'u> {
-    universe: &'u Universe,
+struct TxnConverter<'u> {
+    versions_by_key: &'u VersionsByKey,
     /// The number and the index of the operation.
-    number: usize,
+    operation_number: usize,
     index: u64,
     /// Whether it was answered here.
-    is_seen: bool,
+    has_results: bool,
     /// Whether the database was filled before.
-    is_filled: bool,
+    is_initialized: bool,
     with_predicates: bool,
 }
 
-impl Reader<'_> {
+impl TxnConverter<'_> {
     /// The steps as reads and writes of items.
-    fn items(&self, transaction: &Value) -> Result<Value, String> {
-        let mut own: BTreeMap<&Value, Option<Value>> = BTreeMap::new();
+    fn convert(&self, transaction: &Value) -> Result<Value, String> {
+        let mut own_writes: BTreeMap<&Value, Option<Value>> = BTreeMap::new();
         let mut items = Vec::new();
-        if self.is_seen && self.is_filled {
-            items.push(item("r", &Value::text(INITIAL), Value::Bool(true)));
+        if self.has_results && self.is_initialized {
+            items.push(item_step("r", &Value::text(INIT_MARKER_KEY), Value::Bool(true)));
         }
-        for (f, key, value) in steps(transaction) {
+        for (f, key, value) in parse_steps(transaction) {
             match f {
-                "r" if value.is_none() && self.is_seen => {
-                    let absent = self.absent(key, own.get(key), &|_| true)?;
-                    items.push(item("r", key, absent.unwrap_or_default()));
+                "r" if value.is_none() && self.has_results => {
+                    let inferred_value = self.infer_omitted_version(key, own_writes.get(key), &|_| true)?;
+                    items.push(item_step("r", key, inferred_value.unwrap_or_default()));
                 }
-                "r" => items.push(item("r", key, value.cloned().unwrap_or_default())),
-                "rp" if self.is_seen && self.with_predicates => {
-                    let predicate = Predicate::of(key).ok_or_else(|| {
+                "r" => items.push(item_step("r", key, value.cloned().unwrap_or_default())),
+                "rp" if self.has_results && self.with_predicates => {
+                    let predicate = Predicate::parse(key).ok_or_else(|| {
                         format!(
                             "#{} uses the unsupported predicate {key}; expected true, [= v] or [mod n r]",
                             self.index
                         )
                     })?;
-                    let shown = value.and_then(Value::as_map);
-                    for key in self.universe.keys() {
-                        let value = match shown.and_then(|shown| shown.get(key)) {
+                    let returned_rows = value.and_then(Value::as_map);
+                    for key in self.versions_by_key.keys() {
+                        let value = match returned_rows.and_then(|returned_rows| returned_rows.get(key)) {
                             Some(value) => Some(value.clone()),
-                            None => self.absent(key, own.get(key), &|value| predicate.matches(value))?,
+                            None => {
+                                self.infer_omitted_version(key, own_writes.get(key), &|value| predicate.matches(value))?
+                            }
                         };
-                        items.extend(value.map(|value| item("r", key, value)));
+                        items.extend(value.map(|value| item_step("r", key, value)));
                     }
-                    let strange = shown.into_iter().flatten().filter(|(key, _)| !self.universe.contains_key(key));
-                    items.extend(strange.map(|(key, value)| item("r", key, value.clone())));
+                    let unknown_keys =
+                        returned_rows.into_iter().flatten().filter(|(key, _)| !self.versions_by_key.contains_key(key));
+                    items.extend(unknown_keys.map(|(key, value)| item_step("r", key, value.clone())));
                 }
                 "rp" => {}
                 _ => {
                     let written = value.filter(|_| f != "delete").cloned();
-                    items.push(item("w", key, written.clone().unwrap_or_else(|| Value::text(DELETED))));
-                    own.insert(key, written);
+                    items.push(item_step("w", key, written.clone().unwrap_or_else(|| Value::text(DELETED))));
+                    own_writes.insert(key, written);
                 }
             }
         }
@@ -245,27 +258,37 @@ impl Reader<'_> {
 
     /// The version that was seen of a key that a read did not show, where a value would have been shown if it `matches`; `None`
     /// if any version explains it. No version at all is nil, which nobody reads who has to see one.
-    fn absent(
+    fn infer_omitted_version(
         &self,
         key: &Value,
-        own: Option<&Option<Value>>,
+        own_write: Option<&Option<Value>>,
         matches: &dyn Fn(&Value) -> bool,
     ) -> Result<Option<Value>, String> {
-        let hides = |value: &Option<Value>| !value.as_ref().is_some_and(matches);
+        let is_omitted = |value: &Option<Value>| !value.as_ref().is_some_and(matches);
         let as_item = |value: &Option<Value>, writer: Option<usize>| match (value, writer) {
             (Some(value), _) => value.clone(),
             (None, Some(_)) => Value::text(DELETED),
             (None, None) => Value::Nil,
         };
-        if let Some(own) = own {
-            return Ok(Some(if hides(own) { as_item(own, Some(self.number)) } else { Value::Nil }));
+        if let Some(own_write) = own_write {
+            return Ok(Some(if is_omitted(own_write) {
+                as_item(own_write, Some(self.operation_number))
+            } else {
+                Value::Nil
+            }));
         }
-        let others = || self.universe.get(key).into_iter().flatten().filter(|(writer, _)| *writer != Some(self.number));
-        let hidden: Vec<&Version> = others().filter(|(_, value)| hides(value)).collect();
-        match hidden[..] {
+        let other_versions = || {
+            self.versions_by_key
+                .get(key)
+                .into_iter()
+                .flatten()
+                .filter(|(writer, _)| *writer != Some(self.operation_number))
+        };
+        let omitted_versions: Vec<&Version> = other_versions().filter(|(_, value)| is_omitted(value)).collect();
+        match omitted_versions[..] {
             [] => Ok(Some(Value::Nil)),
-            [(writer, value)] if others().count() > 1 => Ok(Some(as_item(value, *writer))),
-            _ if hidden.len() == others().count() => Ok(None),
+            [(writer, value)] if other_versions().count() > 1 => Ok(Some(as_item(value, *writer))),
+            _ if omitted_versions.len() == other_versions().count() => Ok(None),
             _ => Err(format!(
                 "#{} did not see {key}, and several versions could explain that; write each key only once \
                  apart from `init`",
@@ -284,14 +307,14 @@ mod tests {
 
     /// Transactions of one process each, all at once, with the levels that hold and that do
     /// not.
-    fn check(init: &str, txns: &[(&str, &str)], holds: &[&str], broken: &[(&str, &str)]) {
+    fn check(init: &str, txns: &[(&str, &str)], satisfied: &[&str], violated: &[(&str, &str)]) {
         let mut lines = vec![
             format!("{{:process 9 :type :invoke :f :init :value {{{init}}}}}"),
             format!("{{:process 9 :type :ok :f :init :value {{{init}}}}}"),
         ];
-        for (kind, ends) in [("invoke", 0), ("ok", 1)] {
-            lines.extend(txns.iter().enumerate().map(|(process, (asked, answered))| {
-                let steps = if ends == 0 { asked } else { answered };
+        for (kind, phase) in [("invoke", 0), ("ok", 1)] {
+            lines.extend(txns.iter().enumerate().map(|(process, (request, response))| {
+                let steps = if phase == 0 { request } else { response };
                 format!("{{:process {process} :type :{kind} :f :txn :value [{steps}]}}")
             }));
         }
@@ -299,33 +322,33 @@ mod tests {
         let judge =
             |level: &str| judge::judge(&format!("rw-register/{level}"), None, &history, Options::default()).unwrap();
         assert_eq!(judge::fitting::unknown_operation("rw-register/serializable", &history), None);
-        for level in holds {
+        for level in satisfied {
             assert_eq!(judge(level).verdict, Verdict::VALID, "{level}: {lines:#?}");
         }
-        for (level, anomaly) in broken {
-            let Verdict::Invalid(all) = judge(level).verdict else { panic!("{level} holds: {lines:#?}") };
-            assert!(all.iter().any(|evidence| evidence.anomaly.contains(anomaly)), "{level}: {all:#?}");
+        for (level, anomaly) in violated {
+            let Verdict::Invalid(violations) = judge(level).verdict else { panic!("{level} holds: {lines:#?}") };
+            assert!(violations.iter().any(|evidence| evidence.anomaly.contains(anomaly)), "{level}: {violations:#?}");
         }
     }
 
     #[test]
-    fn predicates_that_miss_each_other_are_a_write_skew() {
+    fn predicate_reads_that_miss_each_others_writes_are_write_skew() {
         let txns = [
             ("[:rp [:= 1] nil] [:w :x 1]", "[:rp [:= 1] {}] [:w :x 1]"),
             ("[:rp [:= 1] nil] [:w :y 1]", "[:rp [:= 1] {}] [:w :y 1]"),
         ];
-        let holds = ["read-committed", "snapshot-isolation", "repeatable-read"];
-        check(":x 0 :y 0", &txns, &holds, &[("serializable", "serializable")]);
+        let satisfied = ["read-committed", "snapshot-isolation", "repeatable-read"];
+        check(":x 0 :y 0", &txns, &satisfied, &[("serializable", "serializable")]);
         // Hermitage: two inserts that each look for the other's
         let txns = [
             ("[:rp [:mod 3 0] nil] [:insert :x 42]", "[:rp [:mod 3 0] {}] [:insert :x 42]"),
             ("[:rp [:mod 3 0] nil] [:insert :y 30]", "[:rp [:mod 3 0] {}] [:insert :y 30]"),
         ];
-        check("", &txns, &holds, &[("serializable", "serializable")]);
+        check("", &txns, &satisfied, &[("serializable", "serializable")]);
     }
 
     #[test]
-    fn predicates_that_see_each_other_are_circular() {
+    fn predicate_reads_that_see_each_others_writes_violate_read_committed() {
         let txns = [
             ("[:delete :x] [:rp :true nil]", "[:delete :x] [:rp :true {}]"),
             ("[:delete :y] [:rp :true nil]", "[:delete :y] [:rp :true {}]"),
@@ -339,7 +362,7 @@ mod tests {
     }
 
     #[test]
-    fn a_predicate_may_read_another_state_than_an_item() {
+    fn read_committed_allows_phantom_reads() {
         // predicate-many-preceders of Hermitage: a second look shows what was inserted since
         let txns = [
             ("[:rp [:= 30] nil] [:rp [:mod 3 0] nil]", "[:rp [:= 30] {}] [:rp [:mod 3 0] {:z 30}]"),

@@ -6,13 +6,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use hashbrown::HashMap;
 
-use super::analysis::{Analysis, orders};
-use super::append::case;
+use super::analysis::{Analysis, add_order_edges};
+use super::append::key_evidence;
 use super::cycles::Dependency;
-use super::decode::{Fate, Mop, Txns};
+use super::decode::{Mop, TxnOutcome, Txns};
 use super::graph::{Builder, RW, WR, WW};
 use super::model::{Anomaly, Model};
-use super::versions::{Versions, externals};
+use super::versions::{Versions, external_accesses};
 use crate::hash::BuildWordHasher;
 use crate::{Checker, History, Value, Verdict};
 
@@ -106,34 +106,39 @@ pub fn analyze(history: &History, assumptions: Assumptions) -> Analysis {
         Ok(txns) => txns,
         Err(problem) => {
             analysis.problem = Some(problem);
-            return analysis.conclude();
+            return analysis.finish();
         }
     };
-    analysis.vacuous = !txns.any_read();
-    let writes = Writes::of(&txns);
-    let held = writes.initial_values(&txns, assumptions.unwritten);
-    internal(&txns, &mut analysis);
-    writes.reads(&txns, &held, &mut analysis);
-    super::lost::updates(&txns, &mut analysis, &mut Vec::new(), |mop| mop.value);
-    let twice = writes.written_twice(&txns);
-    let rest = match twice.first_key_value() {
+    analysis.vacuous = !txns.has_reads();
+    let writes = Writes::new(&txns);
+    let initial_values = writes.initial_values(&txns, assumptions.unwritten);
+    check_internal_consistency(&txns, &mut analysis);
+    writes.check_reads(&txns, &initial_values, &mut analysis);
+    super::lost_update::find_lost_updates(&txns, &mut analysis, &mut Vec::new(), |mop| mop.value);
+    let duplicates = writes.duplicate_writes(&txns);
+    let remaining_txns = match duplicates.first_key_value() {
         None => txns,
         Some((_, problem)) => {
             analysis.problem = Some(problem.clone());
             // the other registers may still show a contradiction
-            txns.without(&twice.into_keys().collect())
+            txns.without_keys(&duplicates.into_keys().collect())
         }
     };
-    let versions = Versions::infer(&rest, assumptions, &held, &mut analysis);
-    let mut graph = Builder::new(rest.all.len());
-    edges(&rest, &writes, &versions, &mut graph);
-    orders(&rest, &mut graph);
-    analysis.add_cycles(&graph.build(), &rest, |step| explain(&rest, &versions, step), &mut Vec::new());
-    analysis.conclude()
+    let versions = Versions::infer(&remaining_txns, assumptions, &initial_values, &mut analysis);
+    let mut graph = Builder::new(remaining_txns.all.len());
+    add_dependency_edges(&remaining_txns, &writes, &versions, &mut graph);
+    add_order_edges(&remaining_txns, &mut graph);
+    analysis.add_cycles(
+        &graph.build(),
+        &remaining_txns,
+        |step| explain(&remaining_txns, &versions, step),
+        &mut Vec::new(),
+    );
+    analysis.finish()
 }
 
 /// How a write of a value to a key compares with another: most values are whole numbers, and there are many.
-fn order(write: &(u32, &Value, u32, bool), (key, value): (u32, &Value)) -> Ordering {
+fn compare_writes(write: &(u32, &Value, u32, bool), (key, value): (u32, &Value)) -> Ordering {
     write.0.cmp(&key).then_with(|| match (write.1, value) {
         (Value::Int(a), Value::Int(b)) => a.cmp(b),
         (a, b) => a.cmp(b),
@@ -144,55 +149,58 @@ fn order(write: &(u32, &Value, u32, bool), (key, value): (u32, &Value)) -> Order
 pub(crate) struct Writes<'h> {
     all: Vec<(u32, &'h Value, u32, bool)>,
     /// Where the first write of each value stands.
-    first: HashMap<(u32, &'h Value), usize, BuildWordHasher>,
+    first_index: HashMap<(u32, &'h Value), usize, BuildWordHasher>,
 }
 
 impl<'h> Writes<'h> {
-    pub(crate) fn of(txns: &Txns<'h>) -> Writes<'h> {
+    pub(crate) fn new(txns: &Txns<'h>) -> Writes<'h> {
         let mut all: Vec<(u32, &'h Value, u32, bool)> = Vec::new();
-        for (txn, _) in txns.fates() {
-            let mut last: BTreeMap<u32, usize> = BTreeMap::new();
-            for mop in txns.mops(txn).iter().filter(|mop| mop.write) {
-                if let Some(previous) = last.insert(mop.key, all.len()) {
+        for (txn, _) in txns.outcomes() {
+            let mut last_write: BTreeMap<u32, usize> = BTreeMap::new();
+            for mop in txns.mops(txn).iter().filter(|mop| mop.is_write) {
+                if let Some(previous) = last_write.insert(mop.key, all.len()) {
                     all[previous].3 = true;
                 }
                 all.push((mop.key, mop.value, txn, false));
             }
         }
         // of two writes of one value the one that may have happened comes first
-        let is_aborted = |txn: u32| txns.fate(txn) == Fate::Aborted;
-        all.sort_by(|a, b| order(a, (b.0, b.1)).then_with(|| (is_aborted(a.2), a.2).cmp(&(is_aborted(b.2), b.2))));
-        let mut first = HashMap::with_capacity_and_hasher(all.len(), BuildWordHasher::default());
-        for (at, (key, value, ..)) in all.iter().enumerate() {
-            first.entry((*key, *value)).or_insert(at);
+        let is_aborted = |txn: u32| txns.outcome(txn) == TxnOutcome::Aborted;
+        all.sort_by(|a, b| {
+            compare_writes(a, (b.0, b.1)).then_with(|| (is_aborted(a.2), a.2).cmp(&(is_aborted(b.2), b.2)))
+        });
+        let mut first_index = HashMap::with_capacity_and_hasher(all.len(), BuildWordHasher::default());
+        for (position, (key, value, ..)) in all.iter().enumerate() {
+            first_index.entry((*key, *value)).or_insert(position);
         }
-        Writes { all, first }
+        Writes { all, first_index }
     }
 
     /// Who wrote this value, and whether it was overwritten at once.
     pub(crate) fn writer(&self, key: u32, value: &Value) -> Option<(u32, bool)> {
-        let (_, _, txn, is_overwritten) = self.all[*self.first.get(&(key, value))?];
+        let (_, _, txn, is_overwritten) = self.all[*self.first_index.get(&(key, value))?];
         Some((txn, is_overwritten))
     }
 
     /// The keys of which reads can't tell two writes apart, each with the reason.
-    pub(crate) fn written_twice(&self, txns: &Txns) -> BTreeMap<u32, String> {
-        let possible = |txn: u32| txns.fate(txn) != Fate::Aborted;
-        let twice = self.all.windows(2).filter(|pair| {
-            (pair[0].0, pair[0].1) == (pair[1].0, pair[1].1) && possible(pair[0].2) && possible(pair[1].2)
+    pub(crate) fn duplicate_writes(&self, txns: &Txns) -> BTreeMap<u32, String> {
+        let is_not_aborted = |txn: u32| txns.outcome(txn) != TxnOutcome::Aborted;
+        let duplicates = self.all.windows(2).filter(|pair| {
+            (pair[0].0, pair[0].1) == (pair[1].0, pair[1].1) && is_not_aborted(pair[0].2) && is_not_aborted(pair[1].2)
         });
-        let why = |pair: &[(u32, &Value, u32, bool)]| {
+        let message = |pair: &[(u32, &Value, u32, bool)]| {
             let (a, b, key) = (txns.index(pair[0].2), txns.index(pair[1].2), txns.keys[pair[0].0 as usize]);
             format!("#{a} and #{b} both wrote {} to {key}; written values must be unique", pair[0].1)
         };
         let mut keys = BTreeMap::new();
-        for pair in twice {
-            keys.entry(pair[0].0).or_insert_with(|| why(pair));
+        for pair in duplicates {
+            keys.entry(pair[0].0).or_insert_with(|| message(pair));
         }
-        for (key, _, txn, _) in self.all.iter().filter(|write| write.1.is_nil() && possible(write.2)) {
+        for (key, _, txn, _) in self.all.iter().filter(|write| write.1.is_nil() && is_not_aborted(write.2)) {
             let (a, key_name) = (txns.index(*txn), txns.keys[*key as usize]);
-            let why = || format!("#{a} wrote nil to {key_name}, which reads cannot distinguish from the initial value");
-            keys.entry(*key).or_insert_with(why);
+            let message =
+                || format!("#{a} wrote nil to {key_name}, which reads cannot distinguish from the initial value");
+            keys.entry(*key).or_insert_with(message);
         }
         keys
     }
@@ -202,72 +210,73 @@ impl<'h> Writes<'h> {
         if unwritten == Unwritten::Garbage {
             return BTreeMap::new();
         }
-        let mut strange: BTreeMap<u32, BTreeSet<&Value>> = BTreeMap::new();
-        for mop in txns.fates().flat_map(|(txn, _)| txns.mops(txn)).filter(|mop| !mop.write) {
+        let mut unwritten_values: BTreeMap<u32, BTreeSet<&Value>> = BTreeMap::new();
+        for mop in txns.outcomes().flat_map(|(txn, _)| txns.mops(txn)).filter(|mop| !mop.is_write) {
             if self.writer(mop.key, mop.value).is_none() {
-                strange.entry(mop.key).or_default().insert(mop.value);
+                unwritten_values.entry(mop.key).or_default().insert(mop.value);
             }
         }
-        let only = |(key, values): (u32, BTreeSet<&'h Value>)| match Vec::from_iter(values)[..] {
+        let single_value = |(key, values): (u32, BTreeSet<&'h Value>)| match Vec::from_iter(values)[..] {
             [value] if !value.is_nil() => Some((key, value)),
             _ => None,
         };
-        strange.into_iter().filter_map(only).collect()
+        unwritten_values.into_iter().filter_map(single_value).collect()
     }
 
-    fn reads(&self, txns: &Txns, held: &BTreeMap<u32, &Value>, analysis: &mut Analysis) {
-        for (txn, _) in txns.fates() {
+    fn check_reads(&self, txns: &Txns, initial_values: &BTreeMap<u32, &Value>, analysis: &mut Analysis) {
+        for (txn, _) in txns.outcomes() {
             let b = txns.index(txn);
             let mops = txns.mops(txn);
-            for (at, mop) in (0..).zip(mops).filter(|(_, mop)| !mop.write && !mop.value.is_nil()) {
+            for (position, mop) in (0..).zip(mops).filter(|(_, mop)| !mop.is_write && !mop.value.is_nil()) {
                 let (key, value) = (txns.keys[mop.key as usize], mop.value);
-                if held.get(&mop.key) == Some(&value) {
+                if initial_values.get(&mop.key) == Some(&value) {
                     continue;
                 }
-                let Some((writer, overwritten)) = self.writer(mop.key, value) else {
-                    let what = || format!("#{b} read {value} from {key}, but that value was never written");
-                    analysis.add(Anomaly::GarbageRead, || case(key, what(), vec![b], b));
+                let Some((writer, is_intermediate)) = self.writer(mop.key, value) else {
+                    let summary = || format!("#{b} read {value} from {key}, but that value was never written");
+                    analysis.add(Anomaly::GarbageRead, || key_evidence(key, summary(), vec![b], b));
                     continue;
                 };
                 let a = txns.index(writer);
-                if txns.fate(writer) == Fate::Aborted {
-                    let what = || format!("#{b} read {value} from {key}, but #{a}, which wrote that value, failed");
-                    analysis.add(Anomaly::G1a, || case(key, what(), vec![a, b], b));
+                if txns.outcome(writer) == TxnOutcome::Aborted {
+                    let summary = || format!("#{b} read {value} from {key}, but #{a}, which wrote that value, failed");
+                    analysis.add(Anomaly::G1a, || key_evidence(key, summary(), vec![a, b], b));
                 } else if writer == txn {
-                    let is_its = |earlier: &Mop| earlier.write && earlier.key == mop.key && earlier.value == value;
-                    if !mops[..at].iter().any(is_its) {
-                        let what = || format!("#{b} read {value} from {key} before writing that value itself");
-                        analysis.add(Anomaly::FutureRead, || case(key, what(), vec![b], b));
+                    let is_matching_write =
+                        |earlier: &Mop| earlier.is_write && earlier.key == mop.key && earlier.value == value;
+                    if !mops[..position].iter().any(is_matching_write) {
+                        let summary = || format!("#{b} read {value} from {key} before writing that value itself");
+                        analysis.add(Anomaly::FutureRead, || key_evidence(key, summary(), vec![b], b));
                     }
-                } else if overwritten {
-                    let what = || {
+                } else if is_intermediate {
+                    let summary = || {
                         format!(
                             "#{b} read {value} from {key}, an intermediate value that #{a} overwrote before committing"
                         )
                     };
-                    analysis.add(Anomaly::G1b, || case(key, what(), vec![a, b], b));
+                    analysis.add(Anomaly::G1b, || key_evidence(key, summary(), vec![a, b], b));
                 }
             }
         }
     }
 }
 
-fn internal(txns: &Txns, analysis: &mut Analysis) {
-    for (txn, fate) in txns.fates() {
-        if fate != Fate::Committed || txns.mops(txn).len() < 2 {
+fn check_internal_consistency(txns: &Txns, analysis: &mut Analysis) {
+    for (txn, outcome) in txns.outcomes() {
+        if outcome != TxnOutcome::Committed || txns.mops(txn).len() < 2 {
             continue;
         }
         let mut state: BTreeMap<u32, &Value> = BTreeMap::new();
         for mop in txns.mops(txn) {
-            let before = state.insert(mop.key, mop.value).filter(|before| !mop.write && *before != mop.value);
-            if let Some(before) = before {
+            let previous = state.insert(mop.key, mop.value).filter(|previous| !mop.is_write && *previous != mop.value);
+            if let Some(previous) = previous {
                 analysis.add(Anomaly::Internal, || {
                     let (index, key) = (txns.index(txn), txns.keys[mop.key as usize]);
-                    let what = format!(
-                        "#{index} read {} from {key}, although {key} was {before} earlier in the same transaction",
+                    let summary = format!(
+                        "#{index} read {} from {key}, although {key} was {previous} earlier in the same transaction",
                         mop.value
                     );
-                    case(key, what, vec![index], index)
+                    key_evidence(key, summary, vec![index], index)
                 });
                 break;
             }
@@ -275,44 +284,46 @@ fn internal(txns: &Txns, analysis: &mut Analysis) {
     }
 }
 
-fn edges(txns: &Txns, writes: &Writes, versions: &Versions, graph: &mut Builder) {
-    let possible = |txn: &u32| txns.fate(*txn) != Fate::Aborted;
+fn add_dependency_edges(txns: &Txns, writes: &Writes, versions: &Versions, graph: &mut Builder) {
+    let is_not_aborted = |txn: &u32| txns.outcome(*txn) != TxnOutcome::Aborted;
     let mut readers: Vec<Vec<u32>> = vec![Vec::new(); versions.all.len()];
-    let mut authors: Vec<Option<u32>> = vec![None; versions.all.len()];
-    for (txn, fate) in txns.fates().filter(|(txn, _)| possible(txn)) {
-        for (key, touched) in externals(txns.mops(txn)) {
-            if let Some(read) = touched.read.filter(|_| fate == Fate::Committed) {
-                if let Some(writer) = writes.writer(key, read).map(|w| w.0).filter(possible) {
-                    graph.edge(writer, txn, WR);
+    let mut writers: Vec<Option<u32>> = vec![None; versions.all.len()];
+    for (txn, outcome) in txns.outcomes().filter(|(txn, _)| is_not_aborted(txn)) {
+        for (key, access) in external_accesses(txns.mops(txn)) {
+            if let Some(read) = access.read.filter(|_| outcome == TxnOutcome::Committed) {
+                if let Some(writer) = writes.writer(key, read).map(|w| w.0).filter(is_not_aborted) {
+                    graph.add_edge(writer, txn, WR);
                 }
-                readers[versions.number(key, read) as usize].push(txn);
+                readers[versions.version_id(key, read) as usize].push(txn);
             }
-            if let Some(written) = touched.written {
-                authors[versions.number(key, written) as usize] = Some(txn);
+            if let Some(written) = access.written {
+                writers[versions.version_id(key, written) as usize] = Some(txn);
             }
         }
     }
-    for next in versions.next.chunk_by(|a, b| a.0 == b.0) {
-        let before = next[0].0 as usize;
-        let after: Vec<u32> = next.iter().filter_map(|(_, after)| authors[*after as usize]).collect();
-        if let Some(writer) = authors[before] {
-            for overwriter in &after {
-                graph.edge(writer, *overwriter, WW);
+    for successors in versions.order_edges.chunk_by(|a, b| a.0 == b.0) {
+        let version = successors[0].0 as usize;
+        let overwriters: Vec<u32> =
+            successors.iter().filter_map(|(_, overwriters)| writers[*overwriters as usize]).collect();
+        if let Some(writer) = writers[version] {
+            for overwriter in &overwriters {
+                graph.add_edge(writer, *overwriter, WW);
             }
         }
-        graph.fan(&readers[before], &after, RW);
+        graph.connect_all(&readers[version], &overwriters, RW);
     }
 }
 
 /// Why one transaction precedes another, in words.
 fn explain(txns: &Txns, versions: &Versions, step: Dependency) -> String {
     let (a, b) = (txns.index(step.from), txns.index(step.to));
-    let before = externals(txns.mops(step.from));
-    for (number, then) in externals(txns.mops(step.to)) {
-        let Some(first) = before.get(&number) else { continue };
-        let key = txns.keys[number as usize];
-        let follows = |v: &Value, w: &Value| versions.follows(versions.number(number, v), versions.number(number, w));
-        match (step.kind, first.read, first.written, then.read, then.written) {
+    let source_accesses = external_accesses(txns.mops(step.from));
+    for (key_id, target) in external_accesses(txns.mops(step.to)) {
+        let Some(source) = source_accesses.get(&key_id) else { continue };
+        let key = txns.keys[key_id as usize];
+        let follows =
+            |v: &Value, w: &Value| versions.follows(versions.version_id(key_id, v), versions.version_id(key_id, w));
+        match (step.kind, source.read, source.written, target.read, target.written) {
             (WR, _, Some(v), Some(w), _) if v == w => return format!("#{b} read {v} from {key}, which #{a} wrote"),
             (WW, _, Some(v), _, Some(w)) if follows(v, w) => {
                 return format!("#{a} wrote {v} to {key}, and #{b}'s {w} is a later version");

@@ -3,64 +3,75 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::analysis::orders;
-use super::decode::{Fate, Txns};
-use super::exact::Exact;
+use super::analysis::add_order_edges;
+use super::decode::{TxnOutcome, Txns};
+use super::exact::ExactChecker;
 use super::graph::Builder;
 use super::model::Model;
-use super::observed::Observed;
-use super::parts::Decided;
+use super::observed::Observations;
+use super::parts::LevelVerdicts;
 use super::register::{Assumptions, Unwritten, Writes, analyze};
 use crate::{Cause, History, Value, Verdict};
 
-/// Decides every level. If one is `named`, each is judged by no more than it implies itself of each key, and is valid only where
-/// that is proven; else what contradicts nothing that can be inferred counts as published: as valid, where no search decides.
+/// Decides every level. If one is `is_level_named`, each is judged by no more than it implies itself of each key, and
+/// is valid only where
+/// that is proven; else what contradicts nothing that can be inferred counts as published: as valid, where no search
+/// decides.
 ///
-/// With a named level, every key starts empty and a read of a value that was never written violates all levels. Without one, such a
+/// With a named level, every key starts empty and a read of a value that was never written violates all levels. Without
+/// one, such a
 /// value may be the key's initial value (see [`Unwritten::Initial`]).
-pub fn levels(history: &History, named: bool) -> BTreeMap<Model, Verdict> {
-    levels_assuming(history, named, if named { Unwritten::Garbage } else { Unwritten::Initial })
+pub fn levels(history: &History, is_level_named: bool) -> BTreeMap<Model, Verdict> {
+    levels_assuming(history, is_level_named, if is_level_named { Unwritten::Garbage } else { Unwritten::Initial })
 }
 
 /// Like [`levels`], with an explicit rule for values that were read but never written.
-pub(crate) fn levels_assuming(history: &History, named: bool, unwritten: Unwritten) -> BTreeMap<Model, Verdict> {
+pub(crate) fn levels_assuming(
+    history: &History,
+    is_level_named: bool,
+    unwritten: Unwritten,
+) -> BTreeMap<Model, Verdict> {
     let published = Assumptions { unwritten, ..Assumptions::PUBLISHED };
-    let exact = Exact::of(history);
-    let is_searched = |model| named || model != Model::MonotonicAtomicView;
-    let search = |model| exact.as_ref().filter(|_| is_searched(model))?.decide(model);
-    let is_open = |inferred: &Verdict| *inferred == Verdict::VALID || matches!(inferred, Verdict::Unknown(_));
+    let exact = ExactChecker::new(history);
+    let should_search = |model| is_level_named || model != Model::MonotonicAtomicView;
+    let search = |model| exact.as_ref().filter(|_| should_search(model))?.decide(model);
+    let needs_search = |inferred: &Verdict| *inferred == Verdict::VALID || matches!(inferred, Verdict::Unknown(_));
     // these assumptions are what the strongest level implies; where it is proven, no weaker one is searched for
-    let mut known = vec![(published, analyze(history, published))];
-    let strongest = is_open(&known[0].1.verdict(Model::StrictSerializable)).then(|| search(Model::StrictSerializable));
-    if strongest == Some(Some(Verdict::VALID)) {
+    let mut analyses = vec![(published, analyze(history, published))];
+    let strict_verdict =
+        needs_search(&analyses[0].1.verdict(Model::StrictSerializable)).then(|| search(Model::StrictSerializable));
+    if strict_verdict == Some(Some(Verdict::VALID)) {
         return Model::ALL.iter().map(|model| (*model, Verdict::VALID)).collect();
     }
-    let defined = if named { by_definition(history, unwritten) } else { Decided::new() };
+    let definition_verdicts =
+        if is_level_named { decide_by_definition(history, unwritten) } else { LevelVerdicts::new() };
     let mut levels: BTreeMap<Model, Verdict> = BTreeMap::new();
     // Each comes after all that it implies.
     for model in Model::ALL.iter().rev().copied() {
-        if let Some(verdict) = defined.get(&model) {
+        if let Some(verdict) = definition_verdicts.get(&model) {
             levels.insert(model, verdict.clone());
             continue;
         }
         let implied = Assumptions { unwritten, ..Assumptions::implied_by(model) };
-        let assumed = if named { implied } else { published };
-        let place = known.iter().position(|(by, _)| *by == assumed).unwrap_or_else(|| {
-            known.push((assumed, analyze(history, assumed)));
-            known.len() - 1
-        });
-        let inferred = known[place].1.verdict(model);
-        let exact = match &strongest {
-            Some(searched) if model == Model::StrictSerializable => searched.clone(),
-            _ => is_open(&inferred).then(|| search(model)).flatten(),
+        let assumptions = if is_level_named { implied } else { published };
+        let analysis_index =
+            analyses.iter().position(|(used_assumptions, _)| *used_assumptions == assumptions).unwrap_or_else(|| {
+                analyses.push((assumptions, analyze(history, assumptions)));
+                analyses.len() - 1
+            });
+        let inferred = analyses[analysis_index].1.verdict(model);
+        let exact = match &strict_verdict {
+            Some(search_verdict) if model == Model::StrictSerializable => search_verdict.clone(),
+            _ => needs_search(&inferred).then(|| search(model)).flatten(),
         };
-        let exact = exact.filter(|exact| named || inferred != Verdict::VALID || !matches!(exact, Verdict::Unknown(_)));
+        let exact =
+            exact.filter(|exact| is_level_named || inferred != Verdict::VALID || !matches!(exact, Verdict::Unknown(_)));
         let weaker = model.implied().into_iter().filter_map(|weaker| levels.get(&weaker));
-        let broken = weaker.into_iter().find(|weaker| weaker.is_invalid()).cloned();
-        let is_shown_by_reads = Model::StrongReadCommitted.implied().contains(&model);
-        let is_unproven = named && inferred == Verdict::VALID && !is_shown_by_reads;
-        let otherwise = if is_unproven { open(model) } else { inferred };
-        levels.insert(model, broken.or(exact).unwrap_or(otherwise));
+        let weaker_violation = weaker.into_iter().find(|weaker| weaker.is_invalid()).cloned();
+        let is_decided_by_reads = Model::StrongReadCommitted.implied().contains(&model);
+        let is_unproven = is_level_named && inferred == Verdict::VALID && !is_decided_by_reads;
+        let fallback = if is_unproven { unproven_verdict(model) } else { inferred };
+        levels.insert(model, weaker_violation.or(exact).unwrap_or(fallback));
     }
     for model in Model::ALL.iter().filter(|model| levels[*model] == Verdict::VALID).copied().collect::<Vec<_>>() {
         for weaker in model.implied() {
@@ -70,11 +81,15 @@ pub(crate) fn levels_assuming(history: &History, named: bool, unwritten: Unwritt
         }
     }
     // publishers infer levels from cycles, which show no fractured read
-    let read_atomic = || known.iter().any(|(by, known)| *by == published && known.not.contains(&Model::ReadAtomic));
-    if !named
+    let read_atomic_ruled_out = || {
+        analyses.iter().any(|(used_assumptions, analyses)| {
+            *used_assumptions == published && analyses.not.contains(&Model::ReadAtomic)
+        })
+    };
+    if !is_level_named
         && levels[&Model::ReadAtomic].is_invalid()
         && !levels[&Model::ReadCommitted].is_invalid()
-        && !read_atomic()
+        && !read_atomic_ruled_out()
     {
         levels.insert(Model::ReadAtomic, Verdict::VALID);
     }
@@ -83,74 +98,81 @@ pub(crate) fn levels_assuming(history: &History, named: bool, unwritten: Unwritt
 
 /// What is neither found to contradict a level nor searched through for it. Up to read committed that can't be: where what is
 /// read makes no cycle, versions in the order of their transactions make none either.
-fn open(model: Model) -> Verdict {
-    let why = format!("no violation of {model} was found, but the reads do not determine the order of all versions");
-    Verdict::Unknown(Cause::Undecided(why))
+fn unproven_verdict(model: Model) -> Verdict {
+    let reason = format!("no violation of {model} was found, but the reads do not determine the order of all versions");
+    Verdict::Unknown(Cause::Undecided(reason))
 }
 
 /// The levels that their definitions decide: all, if there are few orders of versions; else those that a likely one satisfies,
 /// and those that no order can save.
-fn by_definition(history: &History, unwritten: Unwritten) -> Decided {
-    let Ok(txns) = Txns::decode(history, "w") else { return Decided::new() };
-    let writes = Writes::of(&txns);
-    if !txns.any_read() || !writes.written_twice(&txns).is_empty() {
-        return Decided::new();
+fn decide_by_definition(history: &History, unwritten: Unwritten) -> LevelVerdicts {
+    let Ok(txns) = Txns::decode(history, "w") else { return LevelVerdicts::new() };
+    let writes = Writes::new(&txns);
+    if !txns.has_reads() || !writes.duplicate_writes(&txns).is_empty() {
+        return LevelVerdicts::new();
     }
-    let Some(observed) = Observed::of_registers(&txns, &writes, &writes.initial_values(&txns, unwritten)) else {
-        return Decided::new();
+    let Some(observed) = Observations::from_registers(&txns, &writes, &writes.initial_values(&txns, unwritten)) else {
+        return LevelVerdicts::new();
     };
-    if let Some(decided) = observed.decide_whole(&txns) {
-        return decided;
+    if let Some(verdicts) = observed.decide_exhaustively(&txns) {
+        return verdicts;
     }
-    let mut decided = observed.forgotten();
-    let ends: [fn(&Txns, usize) -> usize; 2] =
+    let mut verdicts = observed.own_write_violations();
+    let sort_keys: [fn(&Txns, usize) -> usize; 2] =
         [|txns, txn| txns.all[txn].completed_at.unwrap_or(usize::MAX), |txns, txn| txns.all[txn].invoked_at];
-    for end in ends {
-        let Some(order) = commits(&txns, &observed, end) else { continue };
-        let likely = observed.in_order(&order);
+    for sort_key in sort_keys {
+        let Some(order) = likely_commit_order(&txns, &observed, sort_key) else { continue };
+        let candidate = observed.with_commit_order(&order);
         let mut graph = Builder::new(txns.all.len());
-        likely.edges(&mut graph);
-        orders(&txns, &mut graph);
-        let found = likely.decide(&txns, &graph.build());
-        for (level, verdict) in found.into_iter().filter(|(_, verdict)| *verdict == Verdict::VALID) {
-            decided.entry(level).or_insert(verdict);
+        candidate.add_edges(&mut graph);
+        add_order_edges(&txns, &mut graph);
+        let candidate_verdicts = candidate.decide(&txns, &graph.build());
+        for (level, verdict) in candidate_verdicts.into_iter().filter(|(_, verdict)| *verdict == Verdict::VALID) {
+            verdicts.entry(level).or_insert(verdict);
         }
     }
-    decided
+    verdicts
 }
 
-/// The transactions in the order of `end`, but each after those that it read from; `None` if these read in a cycle.
-fn commits(txns: &Txns, observed: &Observed, end: fn(&Txns, usize) -> usize) -> Option<Vec<usize>> {
+/// The transactions in the order of `sort_key`, but each after those that it read from; `None` if these read in a
+/// cycle.
+fn likely_commit_order(
+    txns: &Txns,
+    observed: &Observations,
+    sort_key: fn(&Txns, usize) -> usize,
+) -> Option<Vec<usize>> {
     let sources = |txn: usize| observed.reads[txn].iter().filter_map(|read| read.from).collect::<BTreeSet<usize>>();
     let mut readers: Vec<Vec<usize>> = vec![Vec::new(); txns.all.len()];
-    let mut waits = vec![0; txns.all.len()];
-    let present: Vec<usize> = (0..txns.all.len()).filter(|txn| observed.present[*txn]).collect();
-    for txn in &present {
+    let mut in_degree = vec![0; txns.all.len()];
+    let effective_txns: Vec<usize> = (0..txns.all.len()).filter(|txn| observed.took_effect[*txn]).collect();
+    for txn in &effective_txns {
         for source in sources(*txn) {
             readers[source].push(*txn);
-            waits[*txn] += 1;
+            in_degree[*txn] += 1;
         }
     }
     let mut ready: BTreeSet<(usize, usize)> =
-        present.iter().filter(|txn| waits[**txn] == 0).map(|txn| (end(txns, *txn), *txn)).collect();
-    let mut order = Vec::with_capacity(present.len());
+        effective_txns.iter().filter(|txn| in_degree[**txn] == 0).map(|txn| (sort_key(txns, *txn), *txn)).collect();
+    let mut order = Vec::with_capacity(effective_txns.len());
     while let Some((_, txn)) = ready.pop_first() {
         order.push(txn);
         for reader in &readers[txn] {
-            waits[*reader] -= 1;
-            if waits[*reader] == 0 {
-                ready.insert((end(txns, *reader), *reader));
+            in_degree[*reader] -= 1;
+            if in_degree[*reader] == 0 {
+                ready.insert((sort_key(txns, *reader), *reader));
             }
         }
     }
-    debug_assert!(txns.fates().all(|(txn, fate)| fate != Fate::Aborted || !observed.present[txn as usize]));
-    (order.len() == present.len()).then_some(order)
+    debug_assert!(
+        txns.outcomes().all(|(txn, fate)| fate != TxnOutcome::Aborted || !observed.took_effect[txn as usize])
+    );
+    (order.len() == effective_txns.len()).then_some(order)
 }
 
 /// Returns a key and a value that [`Unwritten::Initial`] takes for the key's initial value, if there is one.
 pub(crate) fn assumed_initial_value(history: &History) -> Option<(&Value, &Value)> {
     let txns = Txns::decode(history, "w").ok()?;
-    let (key, value) = Writes::of(&txns).initial_values(&txns, Unwritten::Initial).pop_first()?;
+    let (key, value) = Writes::new(&txns).initial_values(&txns, Unwritten::Initial).pop_first()?;
     Some((txns.keys[key as usize], value))
 }
 

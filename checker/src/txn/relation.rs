@@ -4,86 +4,86 @@
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Relation {
     size: usize,
-    words: usize,
+    blocks_per_row: usize,
     rows: Vec<u64>,
 }
 
 impl Relation {
     /// The empty one.
     pub(crate) fn new(size: usize) -> Relation {
-        let words = size.div_ceil(64);
-        Relation { size, words, rows: vec![0; words * size] }
+        let blocks_per_row = size.div_ceil(64);
+        Relation { size, blocks_per_row, rows: vec![0; blocks_per_row * size] }
     }
 
     fn row(&self, from: usize) -> &[u64] {
-        &self.rows[from * self.words..][..self.words]
+        &self.rows[from * self.blocks_per_row..][..self.blocks_per_row]
     }
 
     pub(crate) fn add(&mut self, from: usize, to: usize) {
-        self.rows[from * self.words + to / 64] |= 1 << (to % 64);
+        self.rows[from * self.blocks_per_row + to / 64] |= 1 << (to % 64);
     }
 
-    pub(crate) fn holds(&self, from: usize, to: usize) -> bool {
-        self.rows[from * self.words + to / 64] >> (to % 64) & 1 == 1
+    pub(crate) fn contains(&self, from: usize, to: usize) -> bool {
+        self.rows[from * self.blocks_per_row + to / 64] >> (to % 64) & 1 == 1
     }
 
     /// What either relation says.
-    pub(crate) fn or(&self, other: &Relation) -> Relation {
+    pub(crate) fn union(&self, other: &Relation) -> Relation {
         let rows = self.rows.iter().zip(&other.rows).map(|(a, b)| a | b).collect();
         Relation { rows, ..*self }
     }
 
     /// From where this leads in one step to where the other leads in one more.
-    pub(crate) fn then(&self, other: &Relation) -> Relation {
-        let mut both = Relation::new(self.size);
+    pub(crate) fn compose(&self, other: &Relation) -> Relation {
+        let mut composed = Relation::new(self.size);
         for from in 0..self.size {
-            for middle in (0..self.size).filter(|&middle| self.holds(from, middle)) {
-                let row = &mut both.rows[from * self.words..][..self.words];
-                row.iter_mut().zip(other.row(middle)).for_each(|(word, more)| *word |= more);
+            for middle in (0..self.size).filter(|&middle| self.contains(from, middle)) {
+                let row = &mut composed.rows[from * self.blocks_per_row..][..self.blocks_per_row];
+                row.iter_mut().zip(other.row(middle)).for_each(|(bits, other_bits)| *bits |= other_bits);
             }
         }
-        both
+        composed
     }
 
     /// What follows in any number of steps from one on (Warshall 1962).
     pub(crate) fn closure(&self) -> Relation {
-        let mut all = self.clone();
+        let mut closure = self.clone();
         for middle in 0..self.size {
-            let leads = all.row(middle).to_vec();
+            let reachable = closure.row(middle).to_vec();
             for from in 0..self.size {
-                if all.holds(from, middle) {
-                    let row = &mut all.rows[from * self.words..][..self.words];
-                    row.iter_mut().zip(&leads).for_each(|(word, more)| *word |= more);
+                if closure.contains(from, middle) {
+                    let row = &mut closure.rows[from * self.blocks_per_row..][..self.blocks_per_row];
+                    row.iter_mut().zip(&reachable).for_each(|(bits, other_bits)| *bits |= other_bits);
                 }
             }
         }
-        all
+        closure
     }
 
     /// A shortest cycle, each member once, if there is any.
-    pub(crate) fn cycle(&self) -> Option<Vec<usize>> {
+    pub(crate) fn shortest_cycle(&self) -> Option<Vec<usize>> {
         let closure = self.closure();
-        let members: Vec<usize> = (0..self.size).filter(|&at| closure.holds(at, at)).collect();
-        members.iter().map(|&at| self.walk(at, &members)).min_by_key(Vec::len)
+        let members: Vec<usize> = (0..self.size).filter(|&node| closure.contains(node, node)).collect();
+        members.iter().map(|&node| self.shortest_cycle_through(node, &members)).min_by_key(Vec::len)
     }
 
     /// A shortest way from a member of a cycle back to it, through such members.
-    fn walk(&self, start: usize, members: &[usize]) -> Vec<usize> {
-        let mut before = vec![usize::MAX; self.size];
-        let mut open = std::collections::VecDeque::from([start]);
-        while let Some(at) = open.pop_front() {
-            if self.holds(at, start) {
-                let mut walk = vec![at];
-                while walk[walk.len() - 1] != start {
-                    walk.push(before[walk[walk.len() - 1]]);
+    fn shortest_cycle_through(&self, start: usize, members: &[usize]) -> Vec<usize> {
+        let mut predecessor = vec![usize::MAX; self.size];
+        let mut queue = std::collections::VecDeque::from([start]);
+        while let Some(node) = queue.pop_front() {
+            if self.contains(node, start) {
+                let mut path = vec![node];
+                while path[path.len() - 1] != start {
+                    path.push(predecessor[path[path.len() - 1]]);
                 }
-                walk.reverse();
-                return walk;
+                path.reverse();
+                return path;
             }
-            for &next in members.iter().filter(|&&next| self.holds(at, next)) {
-                if before[next] == usize::MAX && next != start {
-                    before[next] = at;
-                    open.push_back(next);
+            for &next in members.iter().filter(|&&next| self.contains(node, next)) {
+                if predecessor[next] == usize::MAX && next != start {
+                    predecessor[next] = node;
+                    queue.push_back(next);
                 }
             }
         }
@@ -104,11 +104,11 @@ mod tests {
     }
 
     #[test]
-    fn the_shortest_cycle_is_found_and_composition_takes_two_steps() {
+    fn computes_shortest_cycle_composition_and_closure() {
         let ring = relation(&[(0, 1), (1, 69), (69, 0), (1, 0), (3, 4)]);
-        assert_eq!(ring.cycle(), Some(vec![0, 1]));
-        assert_eq!(relation(&[(3, 4), (4, 5)]).cycle(), None);
-        assert!(ring.then(&ring).holds(0, 69) && !ring.then(&ring).holds(3, 4));
-        assert!(ring.closure().holds(69, 69) && !ring.closure().holds(3, 3));
+        assert_eq!(ring.shortest_cycle(), Some(vec![0, 1]));
+        assert_eq!(relation(&[(3, 4), (4, 5)]).shortest_cycle(), None);
+        assert!(ring.compose(&ring).contains(0, 69) && !ring.compose(&ring).contains(3, 4));
+        assert!(ring.closure().contains(69, 69) && !ring.closure().contains(3, 3));
     }
 }

@@ -27,7 +27,7 @@ impl<T> Index<u32> for Rows<T> {
 
     fn index(&self, row: u32) -> &[T] {
         let row = row as usize;
-        let begin = row.checked_sub(1).map_or(0, |before| self.ends[before]);
+        let begin = row.checked_sub(1).map_or(0, |previous_row| self.ends[previous_row]);
         &self.items[begin..self.ends[row]]
     }
 }

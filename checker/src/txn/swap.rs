@@ -21,7 +21,7 @@ pub struct Swaps;
 #[derive(Default)]
 struct Group<'h> {
     /// The values, with their creations.
-    created: BTreeMap<&'h Value, Operation<'h>>,
+    creations: BTreeMap<&'h Value, Operation<'h>>,
     swaps: Vec<Operation<'h>>,
     snapshots: Vec<(Operation<'h>, &'h BTreeMap<Value, Value>)>,
 }
@@ -29,83 +29,88 @@ struct Group<'h> {
 /// Every group, and why the first snapshot that means nothing means nothing. An `Err` for what leaves open what there is.
 type Groups<'h> = (BTreeMap<&'h Value, Group<'h>>, Option<String>);
 
-fn groups(history: &History) -> Result<Groups<'_>, String> {
-    let (mut groups, mut unreadable) = (BTreeMap::<&Value, Group<'_>>::new(), None);
-    for operation in history.operations().map_err(|unpaired| unpaired.to_string())? {
+fn group_operations(history: &History) -> Result<Groups<'_>, String> {
+    let (mut groups, mut parse_error) = (BTreeMap::<&Value, Group<'_>>::new(), None);
+    for operation in history.operations().map_err(|error| error.to_string())? {
         if operation.outcome() == Outcome::Fail {
             continue;
         }
         let group = groups.entry(&operation.invocation.key).or_default();
-        let at = operation.index();
+        let index = operation.index();
         match (operation.f(), operation.outcome()) {
             ("create", _) => {
-                if group.created.insert(&operation.invocation.value, operation).is_some() {
-                    return Err(format!("#{at} created a duplicate value; created values must be unique"));
+                if group.creations.insert(&operation.invocation.value, operation).is_some() {
+                    return Err(format!("#{index} created a duplicate value; created values must be unique"));
                 }
             }
             ("swap", _) => group.swaps.push(operation),
-            ("read", Outcome::Ok(answer)) => match answer.as_map() {
-                Some(shown) => group.snapshots.push((operation, shown)),
-                None => drop(unreadable.get_or_insert_with(|| format!("#{at}: {answer} is not a map of values"))),
+            ("read", Outcome::Ok(response)) => match response.as_map() {
+                Some(snapshot) => group.snapshots.push((operation, snapshot)),
+                None => drop(parse_error.get_or_insert_with(|| format!("#{index}: {response} is not a map of values"))),
             },
             ("read", _) => {}
-            (other, _) => return Err(format!("#{at}: unknown operation `{other}`; expected create, swap or read")),
+            (other, _) => return Err(format!("#{index}: unknown operation `{other}`; expected create, swap or read")),
         }
     }
-    Ok((groups, unreadable))
+    Ok((groups, parse_error))
 }
 
 /// How a snapshot differs from the values that there are.
-enum Flaw<'h> {
+enum SnapshotDefect<'h> {
     /// Nobody created it.
     Unexpected(&'h Value),
     /// What is there more than once, and what was acknowledged before and is not there.
-    Torn { twice: Option<&'h Value>, missing: Option<&'h Value> },
+    Torn { duplicate: Option<&'h Value>, missing: Option<&'h Value> },
 }
 
 impl<'h> Group<'h> {
-    fn flaw(&self, read: &Operation<'h>, shown: &'h BTreeMap<Value, Value>) -> Option<Flaw<'h>> {
+    fn find_defect(&self, read: &Operation<'h>, snapshot: &'h BTreeMap<Value, Value>) -> Option<SnapshotDefect<'h>> {
         let mut counts: BTreeMap<&Value, usize> = BTreeMap::new();
-        for value in shown.values().filter(|value| !value.is_nil()) {
+        for value in snapshot.values().filter(|value| !value.is_nil()) {
             *counts.entry(value).or_default() += 1;
         }
-        let too_early = |create: &&Operation<'_>| Some(create.invoked_at) > read.completed_at;
-        let unexpected = |value: &&&Value| self.created.get(**value).is_none_or(|create| too_early(&create));
+        let started_after_read = |create: &&Operation<'_>| Some(create.invoked_at) > read.completed_at;
+        let unexpected = |value: &&&Value| self.creations.get(**value).is_none_or(|create| started_after_read(&create));
         if let Some(unexpected) = counts.keys().find(unexpected) {
-            return Some(Flaw::Unexpected(unexpected));
+            return Some(SnapshotDefect::Unexpected(unexpected));
         }
-        let twice = counts.iter().find(|(_, count)| **count > 1).map(|(value, _)| *value);
+        let duplicate = counts.iter().find(|(_, count)| **count > 1).map(|(value, _)| *value);
         // what was created without an answer, or at the same time, may be there or not
-        let was_there = |create: &Operation<'_>| {
+        let created_before_read = |create: &Operation<'_>| {
             matches!(create.outcome(), Outcome::Ok(_)) && create.completed_at < Some(read.invoked_at)
         };
-        let mut there = self.created.iter().filter(|(_, create)| was_there(create)).map(|(value, _)| *value);
-        let missing = there.find(|value| !counts.contains_key(value));
-        (twice.is_some() || missing.is_some()).then_some(Flaw::Torn { twice, missing })
+        let mut required_values =
+            self.creations.iter().filter(|(_, create)| created_before_read(create)).map(|(value, _)| *value);
+        let missing = required_values.find(|value| !counts.contains_key(value));
+        (duplicate.is_some() || missing.is_some()).then_some(SnapshotDefect::Torn { duplicate, missing })
     }
 
     /// The first snapshot of each kind of contradiction.
-    fn contradictions(&self, key: &Value) -> Vec<Finding> {
-        let flaws: Vec<_> = self.snapshots.iter().map(|(read, shown)| (read, *shown, self.flaw(read, shown))).collect();
-        let mut all: Vec<Finding> = Vec::new();
-        for (read, shown, flaw) in &flaws {
-            let Some(flaw) = flaw else { continue };
-            let whole = flaws.iter().find(|(later, _, flaw)| flaw.is_none() && later.invoked_at > read.invoked_at);
-            let anomaly = match (flaw, whole) {
-                (Flaw::Unexpected(_), _) => "unexpected-value",
-                (Flaw::Torn { .. }, Some(_)) => "fractured-read",
-                (Flaw::Torn { .. }, None) => "torn-swap",
+    fn find_anomalies(&self, key: &Value) -> Vec<Finding> {
+        let checked_snapshots: Vec<_> =
+            self.snapshots.iter().map(|(read, snapshot)| (read, *snapshot, self.find_defect(read, snapshot))).collect();
+        let mut findings: Vec<Finding> = Vec::new();
+        for (read, snapshot, defect) in &checked_snapshots {
+            let Some(defect) = defect else { continue };
+            let next_consistent = checked_snapshots
+                .iter()
+                .find(|(later, _, defect)| defect.is_none() && later.invoked_at > read.invoked_at);
+            let anomaly = match (defect, next_consistent) {
+                (SnapshotDefect::Unexpected(_), _) => "unexpected-value",
+                (SnapshotDefect::Torn { .. }, Some(_)) => "fractured-read",
+                (SnapshotDefect::Torn { .. }, None) => "torn-swap",
             };
-            if all.iter().all(|finding| finding.evidence().anomaly != anomaly) {
-                let before = flaws
+            if findings.iter().all(|finding| finding.evidence().anomaly != anomaly) {
+                let previous_consistent = checked_snapshots
                     .iter()
                     .rev()
-                    .find(|(earlier, _, flaw)| flaw.is_none() && earlier.completed_at < Some(read.invoked_at));
-                let around = (before.map(|(earlier, ..)| *earlier), whole.map(|(later, ..)| *later));
-                all.push(self.finding(anomaly, key, read, shown, flaw, around));
+                    .find(|(earlier, _, defect)| defect.is_none() && earlier.completed_at < Some(read.invoked_at));
+                let neighbors =
+                    (previous_consistent.map(|(earlier, ..)| *earlier), next_consistent.map(|(later, ..)| *later));
+                findings.push(self.finding(anomaly, key, read, snapshot, defect, neighbors));
             }
         }
-        all
+        findings
     }
 
     fn finding(
@@ -113,68 +118,70 @@ impl<'h> Group<'h> {
         name: &str,
         key: &Value,
         read: &Operation<'h>,
-        shown: &BTreeMap<Value, Value>,
-        flaw: &Flaw<'h>,
-        (shown_whole, whole): (Option<&Operation<'h>>, Option<&Operation<'h>>),
+        snapshot: &BTreeMap<Value, Value>,
+        defect: &SnapshotDefect<'h>,
+        (previous_consistent, next_consistent): (Option<&Operation<'h>>, Option<&Operation<'h>>),
     ) -> Finding {
-        let at = read.index();
-        let (mut wrong, mut operations, mut steps, mut suspect) = (Vec::new(), vec![at], Vec::new(), None);
+        let index = read.index();
+        let (mut problems, mut operations, mut steps, mut suspect) = (Vec::new(), vec![index], Vec::new(), None);
         let (mut repeated, mut related) = (None, Vec::new());
-        match flaw {
-            Flaw::Unexpected(value) => wrong.push(format!("{value}, which was never created")),
-            Flaw::Torn { twice, missing } => {
-                if let Some(twice) = twice {
+        match defect {
+            SnapshotDefect::Unexpected(value) => problems.push(format!("{value}, which was never created")),
+            SnapshotDefect::Torn { duplicate, missing } => {
+                if let Some(duplicate) = duplicate {
                     let holders: Vec<&Value> =
-                        shown.iter().filter(|(_, value)| value == twice).map(|(name, _)| name).collect();
-                    let named: Vec<String> = holders.iter().map(ToString::to_string).collect();
-                    wrong.push(format!("{twice} in {}", named.join(" and in ")));
-                    repeated = Some(((*twice).clone(), holders.iter().copied().cloned().collect()));
-                    let recent: Vec<_> = self.recent_swaps(read, shown_whole).collect();
-                    let is_held = |name: &Value| holders.contains(&name);
-                    suspect = recent.iter().copied().find(|swap| swapped(swap).iter().all(is_held));
-                    let involved = recent.iter().filter(|swap| suspect.is_none() && swapped(swap).iter().any(is_held));
+                        snapshot.iter().filter(|(_, value)| value == duplicate).map(|(name, _)| name).collect();
+                    let names: Vec<String> = holders.iter().map(ToString::to_string).collect();
+                    problems.push(format!("{duplicate} in {}", names.join(" and in ")));
+                    repeated = Some(((*duplicate).clone(), holders.iter().copied().cloned().collect()));
+                    let recent: Vec<_> = self.recent_swaps(read, previous_consistent).collect();
+                    let holds_duplicate = |name: &Value| holders.contains(&name);
+                    suspect = recent.iter().copied().find(|swap| swapped_objects(swap).iter().all(holds_duplicate));
+                    let involved = recent
+                        .iter()
+                        .filter(|swap| suspect.is_none() && swapped_objects(swap).iter().any(holds_duplicate));
                     related.extend(involved.map(|swap| swap.index()));
                     if let Some(swap) = suspect {
                         operations.push(swap.index());
-                        steps.push(describe(swap));
+                        steps.push(describe_swap(swap));
                     }
                 }
                 if let Some(missing) = missing {
-                    wrong.push(format!("no copy of {missing}"));
-                    let create = &self.created[missing];
+                    problems.push(format!("no copy of {missing}"));
+                    let create = &self.creations[missing];
                     operations.push(create.index());
                     steps.insert(0, format!("#{} created {missing}", create.index()));
                 }
             }
         }
-        steps.push(format!("#{at} contains {}", wrong.join(", and ")));
-        if let Some(whole) = whole {
-            operations.push(whole.index());
-            steps.push(became_whole(read, suspect, whole));
+        steps.push(format!("#{index} contains {}", problems.join(", and ")));
+        if let Some(next_consistent) = next_consistent {
+            operations.push(next_consistent.index());
+            steps.push(describe_recovery(read, suspect, next_consistent));
         } else if name == "torn-swap" {
-            steps.push(self.stayed_torn(read).to_owned());
+            steps.push(self.describe_unrepaired_swap(read).to_owned());
         }
         operations.sort_unstable();
         operations.dedup();
-        let anomaly = match *flaw {
-            Flaw::Unexpected(value) => SnapshotAnomaly::Unexpected { read: at, value: value.clone() },
-            Flaw::Torn { missing, .. } => SnapshotAnomaly::Torn {
-                read: at,
+        let anomaly = match *defect {
+            SnapshotDefect::Unexpected(value) => SnapshotAnomaly::Unexpected { read: index, value: value.clone() },
+            SnapshotDefect::Torn { missing, .. } => SnapshotAnomaly::Torn {
+                read: index,
                 repeated,
-                missing: missing.map(|value| (value.clone(), self.created[value].index())),
+                missing: missing.map(|value| (value.clone(), self.creations[value].index())),
                 swap: suspect.map(|swap| (swap.index(), matches!(swap.outcome(), Outcome::Ok(_)))),
                 related,
-                recovered: whole.map(Operation::index),
+                recovered: next_consistent.map(Operation::index),
             },
         };
         let key = key.as_key();
         let evidence =
-            Evidence { anomaly: name.to_owned(), operations, steps, culprit: Some(at), key, ..Evidence::default() };
+            Evidence { anomaly: name.to_owned(), operations, steps, culprit: Some(index), key, ..Evidence::default() };
         Finding::new(Box::new(anomaly), evidence)
     }
 
     /// What is known of the other half of a swap when no later snapshot is whole.
-    fn stayed_torn(&self, read: &Operation<'h>) -> &'static str {
+    fn describe_unrepaired_swap(&self, read: &Operation<'h>) -> &'static str {
         let is_last = self.snapshots.iter().all(|(other, _)| Some(other.invoked_at) <= read.completed_at);
         if is_last {
             "there is no later snapshot to show whether the swap was ever completed"
@@ -191,34 +198,34 @@ impl<'h> Group<'h> {
     ) -> impl Iterator<Item = &Operation<'h>> {
         let (since, until) = (consistent.map(|snapshot| snapshot.invoked_at), read.completed_at);
         self.swaps.iter().filter(move |swap| {
-            let is_open = !matches!(swap.outcome(), Outcome::Ok(_));
-            Some(swap.invoked_at) < until && (is_open || swap.completed_at > since)
+            let is_indeterminate = !matches!(swap.outcome(), Outcome::Ok(_));
+            Some(swap.invoked_at) < until && (is_indeterminate || swap.completed_at > since)
         })
     }
 }
 
 /// Returns the names of the objects that a swap exchanges.
-fn swapped<'h>(swap: &Operation<'h>) -> &'h [Value] {
+fn swapped_objects<'h>(swap: &Operation<'h>) -> &'h [Value] {
     swap.invocation.value.as_list().unwrap_or_default()
 }
 
 /// What a snapshot that is whole says of an earlier one that was not.
-fn became_whole(read: &Operation<'_>, suspect: Option<&Operation<'_>>, whole: &Operation<'_>) -> String {
-    let at = read.index();
-    let ended = |swap: &Operation<'_>| swap.completed_at.is_some_and(|end| end < read.invoked_at);
-    let half = match suspect {
-        Some(swap) if ended(swap) => {
-            format!("half of the swap was missing in #{at}, although the swap had been acknowledged")
+fn describe_recovery(read: &Operation<'_>, suspect: Option<&Operation<'_>>, next_consistent: &Operation<'_>) -> String {
+    let index = read.index();
+    let completed_before_read = |swap: &Operation<'_>| swap.completed_at.is_some_and(|end| end < read.invoked_at);
+    let conclusion = match suspect {
+        Some(swap) if completed_before_read(swap) => {
+            format!("half of the swap was missing in #{index}, although the swap had been acknowledged")
         }
-        _ => format!("#{at} was read while a swap was half done"),
+        _ => format!("#{index} was read while a swap was half done"),
     };
-    format!("#{} contains every value exactly once again, so {half}", whole.index())
+    format!("#{} contains every value exactly once again, so {conclusion}", next_consistent.index())
 }
 
-fn describe(swap: &Operation<'_>) -> String {
-    let named: Vec<String> = swapped(swap).iter().map(ToString::to_string).collect();
+fn describe_swap(swap: &Operation<'_>) -> String {
+    let names: Vec<String> = swapped_objects(swap).iter().map(ToString::to_string).collect();
     let outcome = if matches!(swap.outcome(), Outcome::Ok(_)) { "was acknowledged" } else { "was not acknowledged" };
-    format!("#{} swapped {} and {outcome}", swap.index(), named.join(" with "))
+    format!("#{} swapped {} and {outcome}", swap.index(), names.join(" with "))
 }
 
 impl Checker for Swaps {
@@ -231,18 +238,20 @@ impl Checker for Swaps {
     }
 
     fn check_with_findings(&self, history: &History, findings: &mut Vec<Finding>) -> Verdict {
-        let (groups, unreadable) = match groups(history) {
-            Ok(found) => found,
-            Err(why) => return Verdict::Unknown(Cause::Undecided(why)),
+        let (groups, parse_error) = match group_operations(history) {
+            Ok(grouped) => grouped,
+            Err(reason) => return Verdict::Unknown(Cause::Undecided(reason)),
         };
-        let all: Vec<Finding> = groups.iter().flat_map(|(key, group)| group.contradictions(key)).collect();
+        let anomalies: Vec<Finding> = groups.iter().flat_map(|(key, group)| group.find_anomalies(key)).collect();
         // a snapshot that began before any swap could not have seen half of one
-        let tested = |group: &Group<'_>| {
-            let first = group.swaps.first().map(|swap| swap.invoked_at);
-            first.is_some_and(|first| group.snapshots.iter().any(|(read, _)| read.completed_at > Some(first)))
+        let was_exercised = |group: &Group<'_>| {
+            let first_swap_at = group.swaps.first().map(|swap| swap.invoked_at);
+            first_swap_at.is_some_and(|first_swap_at| {
+                group.snapshots.iter().any(|(read, _)| read.completed_at > Some(first_swap_at))
+            })
         };
-        Verdict::found(record(all, findings), unreadable, || {
-            if groups.values().any(tested) {
+        Verdict::from_violations(record(anomalies, findings), parse_error, || {
+            if groups.values().any(was_exercised) {
                 Verdict::VALID
             } else {
                 Verdict::vacuous("no snapshot was read after a swap")
@@ -254,95 +263,103 @@ impl Checker for Swaps {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::history::drawing::anomalies;
+    use crate::history::notation::anomalies;
 
-    const CREATED: &str = "0 invoke create x\n0 ok create x\n0 invoke create y\n0 ok create y\n";
-    const SWAPPED: &str = "0 invoke swap [a b]\n0 ok swap [a b]\n";
+    const CREATE_X_AND_Y: &str = "0 invoke create x\n0 ok create x\n0 invoke create y\n0 ok create y\n";
+    const SWAP_A_AND_B: &str = "0 invoke swap [a b]\n0 ok swap [a b]\n";
 
     fn check(lines: &str) -> String {
-        anomalies(&Swaps, &format!("{CREATED}{lines}"))
+        anomalies(&Swaps, &format!("{CREATE_X_AND_Y}{lines}"))
     }
 
-    fn read(shown: &str) -> String {
-        format!("1 invoke read\n1 ok read {shown}\n")
+    fn read(snapshot: &str) -> String {
+        format!("1 invoke read\n1 ok read {snapshot}\n")
     }
 
     #[test]
-    fn every_snapshot_shows_every_value_once() {
-        assert_eq!(check(&format!("{SWAPPED}{}", read("{a y b x}"))), "valid");
+    fn every_snapshot_must_contain_each_value_once() {
+        assert_eq!(check(&format!("{SWAP_A_AND_B}{}", read("{a y b x}"))), "valid");
         assert_eq!(
-            check(&format!("{SWAPPED}{}", read("{a x b y}"))),
+            check(&format!("{SWAP_A_AND_B}{}", read("{a x b y}"))),
             "valid",
             "the checker does not verify which swaps took effect"
         );
-        assert_eq!(check(&format!("{SWAPPED}{}", read("{a y b y}"))), "torn-swap");
-        assert_eq!(check(&format!("{SWAPPED}{}", read("{a y b nil}"))), "torn-swap");
-        assert_eq!(check(&format!("{SWAPPED}{}", read("{a y b z}"))), "unexpected-value");
+        assert_eq!(check(&format!("{SWAP_A_AND_B}{}", read("{a y b y}"))), "torn-swap");
+        assert_eq!(check(&format!("{SWAP_A_AND_B}{}", read("{a y b nil}"))), "torn-swap");
+        assert_eq!(check(&format!("{SWAP_A_AND_B}{}", read("{a y b z}"))), "unexpected-value");
     }
 
     #[test]
-    fn a_value_is_not_shown_before_its_creation_begins() {
-        let late = "2 invoke create z\n2 ok create z\n";
-        assert_eq!(check(&format!("{SWAPPED}{}{late}", read("{a y b x c z}"))), "unexpected-value");
-        assert_eq!(check(&format!("{SWAPPED}{late}{}", read("{a y b x c z}"))), "valid");
+    fn rejects_a_value_read_before_its_creation_begins() {
+        let create_z = "2 invoke create z\n2 ok create z\n";
+        assert_eq!(check(&format!("{SWAP_A_AND_B}{}{create_z}", read("{a y b x c z}"))), "unexpected-value");
+        assert_eq!(check(&format!("{SWAP_A_AND_B}{create_z}{}", read("{a y b x c z}"))), "valid");
     }
 
     #[test]
     fn a_snapshot_between_the_halves_of_a_swap_is_a_fractured_read() {
-        assert_eq!(check(&format!("{SWAPPED}{}{}", read("{a y b y}"), read("{a y b x}"))), "fractured-read");
+        assert_eq!(check(&format!("{SWAP_A_AND_B}{}{}", read("{a y b y}"), read("{a y b x}"))), "fractured-read");
     }
 
     #[test]
-    fn the_last_step_says_what_became_of_the_other_half() {
-        let last = |lines: &str| match Swaps.check(&crate::history::drawing::draw(&format!("{CREATED}{lines}"))) {
-            Verdict::Invalid(all) => all[0].steps.last().expect("expected evidence").clone(),
+    fn the_last_evidence_step_describes_the_other_half_of_the_swap() {
+        let last_step = |lines: &str| match Swaps
+            .check(&crate::history::notation::parse_history(&format!("{CREATE_X_AND_Y}{lines}")))
+        {
+            Verdict::Invalid(evidence) => evidence[0].steps.last().expect("expected evidence").clone(),
             other => panic!("{other:?}"),
         };
-        let (torn, whole) = (read("{a y b y}"), read("{a y b x}"));
-        assert!(last(&format!("{SWAPPED}{torn}")).contains("no later snapshot to show"));
-        assert!(last(&format!("{SWAPPED}{torn}{torn}")).contains("applied to only one side"));
-        assert!(last(&format!("{SWAPPED}{torn}{whole}")).contains("although the swap had been acknowledged"));
-        let overlapping = format!("0 invoke swap [a b]\n{torn}0 ok swap [a b]\n{whole}");
-        assert!(last(&overlapping).contains("while a swap was half done"));
+        let (torn, consistent) = (read("{a y b y}"), read("{a y b x}"));
+        assert!(last_step(&format!("{SWAP_A_AND_B}{torn}")).contains("no later snapshot to show"));
+        assert!(last_step(&format!("{SWAP_A_AND_B}{torn}{torn}")).contains("applied to only one side"));
+        assert!(
+            last_step(&format!("{SWAP_A_AND_B}{torn}{consistent}")).contains("although the swap had been acknowledged")
+        );
+        let overlapping = format!("0 invoke swap [a b]\n{torn}0 ok swap [a b]\n{consistent}");
+        assert!(last_step(&overlapping).contains("while a swap was half done"));
     }
 
     #[test]
-    fn a_swap_that_was_not_answered_may_be_done_but_not_by_half() {
-        let unknown = "0 invoke swap [a b]\n0 info swap [a b]\n";
-        assert_eq!(check(&format!("{unknown}{}{}", read("{a x b y}"), read("{a y b x}"))), "valid");
-        assert_eq!(check(&format!("{unknown}{}", read("{a x b x}"))), "torn-swap");
+    fn an_indeterminate_swap_must_still_be_atomic() {
+        let indeterminate_swap = "0 invoke swap [a b]\n0 info swap [a b]\n";
+        assert_eq!(check(&format!("{indeterminate_swap}{}{}", read("{a x b y}"), read("{a y b x}"))), "valid");
+        assert_eq!(check(&format!("{indeterminate_swap}{}", read("{a x b x}"))), "torn-swap");
     }
 
     #[test]
-    fn what_was_not_acknowledged_before_a_snapshot_need_not_be_there() {
-        let third = "2 invoke create z\n2 info create z\n";
-        assert_eq!(check(&format!("{SWAPPED}{third}{}{}", read("{a x b y c nil}"), read("{a z b y c x}"))), "valid");
-        assert_eq!(check(&format!("{SWAPPED}{third}{}", read("{a z b y c z}"))), "torn-swap");
+    fn a_snapshot_may_omit_an_unacknowledged_value() {
+        let indeterminate_create = "2 invoke create z\n2 info create z\n";
+        assert_eq!(
+            check(&format!("{SWAP_A_AND_B}{indeterminate_create}{}{}", read("{a x b y c nil}"), read("{a z b y c x}"))),
+            "valid"
+        );
+        assert_eq!(check(&format!("{SWAP_A_AND_B}{indeterminate_create}{}", read("{a z b y c z}"))), "torn-swap");
     }
 
     #[test]
-    fn the_first_swap_that_no_whole_snapshot_had_seen_is_blamed() {
-        let whole = read("{a y b x}");
-        let lines = format!("{CREATED}{SWAPPED}{whole}{SWAPPED}{SWAPPED}{}", read("{a y b y}"));
-        let Verdict::Invalid(all) = Swaps.check(&crate::history::drawing::draw(&lines)) else {
+    fn blames_the_first_swap_after_the_last_consistent_snapshot() {
+        let consistent = read("{a y b x}");
+        let lines =
+            format!("{CREATE_X_AND_Y}{SWAP_A_AND_B}{consistent}{SWAP_A_AND_B}{SWAP_A_AND_B}{}", read("{a y b y}"));
+        let Verdict::Invalid(evidence) = Swaps.check(&crate::history::notation::parse_history(&lines)) else {
             panic!("a value is missing")
         };
-        assert_eq!(all[0].operations, [0, 8, 12], "the creation, the swap, the snapshot");
+        assert_eq!(evidence[0].operations, [0, 8, 12], "the creation, the swap, the snapshot");
     }
 
     #[test]
     fn groups_do_not_share_values() {
-        let other = "0 invoke create g=z\n0 ok create g=z\n0 invoke swap g=[c d]\n0 ok swap g=[c d]\n";
-        assert_eq!(check(&format!("{other}{SWAPPED}{}", read("{a y b x}"))), "valid");
-        assert_eq!(check(&format!("{other}{SWAPPED}{}", read("{a y b z}"))), "unexpected-value");
+        let other_group = "0 invoke create g=z\n0 ok create g=z\n0 invoke swap g=[c d]\n0 ok swap g=[c d]\n";
+        assert_eq!(check(&format!("{other_group}{SWAP_A_AND_B}{}", read("{a y b x}"))), "valid");
+        assert_eq!(check(&format!("{other_group}{SWAP_A_AND_B}{}", read("{a y b z}"))), "unexpected-value");
     }
 
     #[test]
-    fn nothing_is_shown_without_a_swap_and_a_snapshot() {
+    fn a_pass_requires_a_swap_and_a_well_formed_snapshot() {
         assert_eq!(check(&read("{a x b y}")), "vacuous");
-        assert_eq!(check(SWAPPED), "vacuous");
-        assert_eq!(check(&format!("{SWAPPED}{}", read("7"))), "unknown");
-        assert_eq!(check(&format!("{SWAPPED}{}{}", read("7"), read("{a y b z}"))), "unexpected-value");
+        assert_eq!(check(SWAP_A_AND_B), "vacuous");
+        assert_eq!(check(&format!("{SWAP_A_AND_B}{}", read("7"))), "unknown");
+        assert_eq!(check(&format!("{SWAP_A_AND_B}{}{}", read("7"), read("{a y b z}"))), "unexpected-value");
         assert_eq!(check("0 invoke create x\n0 ok create x\n"), "unknown");
     }
 }

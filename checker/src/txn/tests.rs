@@ -10,7 +10,7 @@ use crate::{Actor, Event, History, Kind, Value};
 /// `i0 ax1,ry12` invokes `[append x 1] [r y [1 2]]` in process 0; `o`, `f` and `n` answer, fail and lose it. `wx1` writes
 /// and `rx=1` reads a register.
 pub(super) fn history(lines: &str) -> History {
-    let mut open = std::collections::BTreeMap::new();
+    let mut in_flight = std::collections::BTreeMap::new();
     let mut events = Vec::new();
     for (index, line) in (0..).zip(lines.split_whitespace().collect::<Vec<_>>().chunks(2)) {
         let (kind, process) = line[0].split_at(1);
@@ -23,7 +23,7 @@ pub(super) fn history(lines: &str) -> History {
         };
         let text = line[1];
         if kind == Kind::Invoke {
-            open.insert(process, text);
+            in_flight.insert(process, text);
         }
         let value = Value::list(text.split(',').filter(|mop| *mop != "-").map(mop));
         events.push(Event {
@@ -44,9 +44,9 @@ pub(super) fn history(lines: &str) -> History {
 /// Transactions that all overlap, one process each; a leading `!` fails one and `?` loses one.
 pub(super) fn concurrent(txns: &str) -> History {
     let mut lines = Vec::new();
-    for answer in [false, true] {
+    for is_completion in [false, true] {
         for (process, txn) in txns.split_whitespace().enumerate() {
-            let kind = match (answer, txn.as_bytes()[0]) {
+            let kind = match (is_completion, txn.as_bytes()[0]) {
                 (false, _) => "i",
                 (true, b'!') => "f",
                 (true, b'?') => "n",
@@ -74,14 +74,14 @@ fn mop(text: &str) -> Value {
     Value::list([Value::text(f), Value::text(key), value])
 }
 
-fn names(analysis: &Analysis) -> Vec<String> {
+fn anomaly_names(analysis: &Analysis) -> Vec<String> {
     analysis.anomalies.keys().map(ToString::to_string).collect()
 }
 
 #[track_caller]
 fn check(history: &History, expected: &[&str]) -> Analysis {
     let analysis = analyze_list_append(history);
-    assert_eq!(names(&analysis), expected, "{:#?}", analysis.anomalies);
+    assert_eq!(anomaly_names(&analysis), expected, "{:#?}", analysis.anomalies);
     analysis
 }
 
@@ -105,7 +105,7 @@ fn finds_g1c_where_two_transactions_read_each_other() {
 }
 
 #[test]
-fn calls_an_append_the_next_only_if_its_place_is_known() {
+fn describes_an_append_as_next_only_if_its_position_is_known() {
     let steps = |txns: &str| {
         analyze_list_append(&concurrent(txns)).anomalies[&Anomaly::G2Item(Scope::Data)][0].steps.join("\n")
     };
@@ -115,7 +115,7 @@ fn calls_an_append_the_next_only_if_its_place_is_known() {
 }
 
 #[test]
-fn finds_g_single_where_a_read_is_split() {
+fn finds_g_single_in_a_fractured_read() {
     let analysis = check(&concurrent("ax1,ay1 rx1,ry rx1,ry1"), &["G-single", "fractured-read"]);
     assert!(analysis.not.contains(&Model::SnapshotIsolation) && analysis.not.contains(&Model::ReadAtomic));
     assert!(!analysis.not.contains(&Model::ReadCommitted));
@@ -131,7 +131,7 @@ fn finds_write_skew_which_snapshot_isolation_allows() {
 }
 
 #[test]
-fn a_skew_of_two_that_append_where_nobody_reads_is_not_proven_to_be_snapshot_isolated() {
+fn write_skew_with_unread_appends_to_one_list_violates_snapshot_isolation() {
     let skew = analyze_list_append(&concurrent("rx,ay1,az1 ry,ax1,az2"));
     assert_eq!(skew.verdict(Model::SnapshotIsolation), crate::Verdict::VALID, "the form used in published histories");
     // whoever came first in z, the other missed the append of it
@@ -140,9 +140,9 @@ fn a_skew_of_two_that_append_where_nobody_reads_is_not_proven_to_be_snapshot_iso
     }
     assert_eq!(skew.proven(Model::Causal), crate::Verdict::VALID);
     assert_eq!(skew.proven(Model::ReadCommitted), crate::Verdict::VALID);
-    let elsewhere = analyze_list_append(&concurrent("rx,ay1 ry,ax1 az1 az2"));
+    let appends_outside_cycle = analyze_list_append(&concurrent("rx,ay1 ry,ax1 az1 az2"));
     assert_eq!(
-        elsewhere.proven(Model::SnapshotIsolation),
+        appends_outside_cycle.proven(Model::SnapshotIsolation),
         crate::Verdict::VALID,
         "the transactions are not on a cycle"
     );
@@ -155,21 +155,21 @@ fn finds_a_long_fork_which_snapshot_isolation_forbids() {
 }
 
 #[test]
-fn a_stale_read_breaks_only_real_time() {
+fn a_stale_read_violates_only_real_time_models() {
     let analysis = check(&history("i0 ax1 o0 ax1 i1 rx o1 rx i2 rx1 o2 rx1"), &["G-single-realtime"]);
     assert!(analysis.not.contains(&Model::StrictSerializable));
     assert_eq!(analysis.strongest, vec![Model::StrongSessionSerializable, Model::StrongReadCommitted]);
 }
 
 #[test]
-fn a_stale_read_of_ones_own_write_breaks_the_session() {
+fn missing_an_own_write_violates_session_models() {
     let history = history("i0 ax1 o0 ax1 i0 rx o0 rx i1 rx1 o1 rx1");
     let analysis = check(&history, &["G-single-process", "G-single-realtime"]);
     assert_eq!(analysis.strongest[0], Model::Serializable);
 }
 
 #[test]
-fn reads_of_failed_appends_are_g1a_and_of_lost_ones_are_not() {
+fn reading_a_failed_append_is_g1a_but_reading_an_indeterminate_append_is_not() {
     let analysis = check(&concurrent("!ax1 rx1"), &["G1a"]);
     assert_eq!(analysis.anomalies[&Anomaly::G1a][0].operations, vec![0, 1]);
     check(&concurrent("?ax1 rx1"), &[]);
@@ -177,7 +177,7 @@ fn reads_of_failed_appends_are_g1a_and_of_lost_ones_are_not() {
 
 #[test]
 fn finds_intermediate_and_impossible_reads() {
-    assert!(names(&analyze_list_append(&concurrent("ax1,ax2 rx1 rx12"))).contains(&"G1b".to_owned()));
+    assert!(anomaly_names(&analyze_list_append(&concurrent("ax1,ax2 rx1 rx12"))).contains(&"G1b".to_owned()));
     check(&concurrent("ax1 rx1 rx11"), &["duplicate-elements"]);
     check(&concurrent("ax1 rx17"), &["garbage-read"]);
     check(&concurrent("ax1 rx1,rx"), &["internal", "G-single"]);
@@ -192,7 +192,7 @@ fn two_orders_of_one_list_are_incompatible() {
 }
 
 #[test]
-fn two_updates_of_one_version_lose_one() {
+fn two_updates_of_one_version_are_a_lost_update() {
     let analysis = check(&concurrent("rx,ax1 rx,ax2"), &["lost-update", "G2-item", "G-update"]);
     assert!(analysis.not.contains(&Model::RepeatableRead) && analysis.not.contains(&Model::SnapshotIsolation));
 }
@@ -202,7 +202,7 @@ fn many_readers_that_missed_many_unread_appends_need_few_edges() {
     let readers = "rx ".repeat(500);
     let updates = (1000..1500).map(|n| format!("rx,ax{n}")).collect::<Vec<_>>().join(" ");
     let analysis = analyze_list_append(&concurrent(&(readers + &updates)));
-    assert_eq!(names(&analysis), ["lost-update", "G2-item", "G-update"]);
+    assert_eq!(anomaly_names(&analysis), ["lost-update", "G2-item", "G-update"]);
     assert_eq!(analysis.anomalies[&Anomaly::G2Item(Scope::Data)][0].operations.len(), 2);
 }
 
@@ -214,21 +214,27 @@ fn an_element_appended_twice_is_undecided() {
 
 #[track_caller]
 #[test]
-fn what_reads_cannot_tell_apart_in_one_place_hides_no_contradiction_in_another() {
+fn duplicate_writes_to_one_key_do_not_hide_anomalies_on_other_keys() {
     let cycle = "ay1,rz2 az2,ry1";
     check(&concurrent(cycle), &["G1c"]);
-    let twice = analyze_list_append(&concurrent(&format!("{cycle} ax1 ax1 rx1")));
-    assert_eq!((names(&twice), twice.verdict(Model::ReadCommitted).is_invalid()), (vec!["G1c".to_owned()], true));
-    assert!(matches!(twice.verdict(Model::ReadUncommitted), crate::Verdict::Unknown(_)));
+    let with_duplicates = analyze_list_append(&concurrent(&format!("{cycle} ax1 ax1 rx1")));
+    assert_eq!(
+        (anomaly_names(&with_duplicates), with_duplicates.verdict(Model::ReadCommitted).is_invalid()),
+        (vec!["G1c".to_owned()], true)
+    );
+    assert!(matches!(with_duplicates.verdict(Model::ReadUncommitted), crate::Verdict::Unknown(_)));
     let cycle = "wy=1,rz=2 wz=2,ry=1";
-    let twice = analyze_rw_register(&concurrent(&format!("{cycle} wx=1 wx=1 rx=1")), Assumptions::ALL);
-    assert_eq!((names(&twice), twice.verdict(Model::ReadCommitted).is_invalid()), (vec!["G1c".to_owned()], true));
-    assert!(matches!(twice.verdict(Model::ReadUncommitted), crate::Verdict::Unknown(_)));
+    let with_duplicates = analyze_rw_register(&concurrent(&format!("{cycle} wx=1 wx=1 rx=1")), Assumptions::ALL);
+    assert_eq!(
+        (anomaly_names(&with_duplicates), with_duplicates.verdict(Model::ReadCommitted).is_invalid()),
+        (vec!["G1c".to_owned()], true)
+    );
+    assert!(matches!(with_duplicates.verdict(Model::ReadUncommitted), crate::Verdict::Unknown(_)));
 }
 
 fn check_registers(history: &History, assumptions: Assumptions, expected: &[&str]) -> Analysis {
     let analysis = analyze_rw_register(history, assumptions);
-    assert_eq!(names(&analysis), expected, "{:#?}", analysis.anomalies);
+    assert_eq!(anomaly_names(&analysis), expected, "{:#?}", analysis.anomalies);
     analysis
 }
 
@@ -239,14 +245,14 @@ fn registers_in_a_serial_order_are_accepted() {
 }
 
 #[test]
-fn a_register_lost_between_two_updates_is_a_lost_update() {
+fn finds_a_lost_update_on_a_register() {
     let history = concurrent("wx=0 rx=0,wx=1 rx=0,wx=2");
     check_registers(&history, Assumptions::NONE, &["lost-update"]);
     check_registers(&history, Assumptions::ALL, &["lost-update", "G2-item", "G-update"]);
 }
 
 #[test]
-fn a_stale_register_makes_its_versions_a_cycle_in_real_time() {
+fn a_stale_register_read_creates_a_real_time_version_cycle() {
     let history = history("i0 wx=1 o0 wx=1 i0 wx=2 o0 wx=2 i1 rx=1 o1 rx=1");
     check_registers(&history, Assumptions::NONE, &[]);
     let analysis = check_registers(&history, Assumptions::ALL, &["cyclic-versions", "G-single-realtime"]);
@@ -254,7 +260,7 @@ fn a_stale_register_makes_its_versions_a_cycle_in_real_time() {
 }
 
 #[test]
-fn registers_show_aborted_intermediate_internal_and_invented_values() {
+fn finds_aborted_intermediate_internal_and_garbage_register_reads() {
     check_registers(&concurrent("!wx=1 rx=1"), Assumptions::ALL, &["G1a"]);
     check_registers(&concurrent("?wx=1 rx=1"), Assumptions::ALL, &[]);
     check_registers(&concurrent("wx=1,wx=2 rx=1"), Assumptions::NONE, &["G1b"]);
@@ -269,49 +275,49 @@ fn registers_read_in_a_cycle_are_g1c() {
     check_registers(&concurrent("wx=1,ry=1 wy=1,rx=1"), Assumptions::NONE, &["G1c"]);
 }
 
-fn holds(history: &str) -> Vec<&'static str> {
+fn satisfied_levels(history: &str) -> Vec<&'static str> {
     let levels = levels(&self::history(history));
     LEVELS.iter().filter(|level| levels[level] == crate::Verdict::VALID).map(|level| level.name()).collect()
 }
 
 #[test]
-fn sessions_are_judged_by_their_order_alone() {
+fn session_levels_ignore_real_time() {
     let serial = "i0 wx=1 o0 wx=1 i1 rx= o1 rx= i1 rx=1 o1 rx=1";
-    assert_eq!(holds(serial).len(), LEVELS.len());
-    assert!(holds("i0 rx=1 o0 rx=1").is_empty());
+    assert_eq!(satisfied_levels(serial).len(), LEVELS.len());
+    assert!(satisfied_levels("i0 rx=1 o0 rx=1").is_empty());
     // a split read: one effect of a transaction is seen without the other
     assert_eq!(
-        holds("i0 wx=1,wy=1 o0 wx=1,wy=1 i1 wx=2,wy=2 o1 wx=2,wy=2 i2 rx=1,ry=2 o2 rx=1,ry=2"),
+        satisfied_levels("i0 wx=1,wy=1 o0 wx=1,wy=1 i1 wx=2,wy=2 o1 wx=2,wy=2 i2 rx=1,ry=2 o2 rx=1,ry=2"),
         ["read-committed"]
     );
     // a long fork: two readers see two writes in different orders
     let fork = "i0 wx=1 o0 wx=1 i1 wy=1 o1 wy=1 i2 rx=1,ry= o2 rx=1,ry= i3 rx=,ry=1 o3 rx=,ry=1";
-    assert_eq!(holds(fork), ["read-committed", "read-atomic", "causal"]);
+    assert_eq!(satisfied_levels(fork), ["read-committed", "read-atomic", "causal"]);
     // write skew: each reads what the other overwrites
     let skew = "i0 rx=,wy=1 o0 rx=,wy=1 i1 ry=,wx=1 o1 ry=,wx=1";
-    assert_eq!(holds(skew), ["read-committed", "read-atomic", "causal", "snapshot-isolation"]);
+    assert_eq!(satisfied_levels(skew), ["read-committed", "read-atomic", "causal", "snapshot-isolation"]);
     // a lost update
-    let lost = "i0 rx=,wx=1 o0 rx=,wx=1 i1 rx=,wx=2 o1 rx=,wx=2";
-    assert_eq!(holds(lost), ["read-committed", "read-atomic", "causal"]);
+    let lost_update = "i0 rx=,wx=1 o0 rx=,wx=1 i1 rx=,wx=2 o1 rx=,wx=2";
+    assert_eq!(satisfied_levels(lost_update), ["read-committed", "read-atomic", "causal"]);
     // what was not answered may happen after what its process does next
-    let late = "i0 wx=1 n0 wx=1 i0 rx= o0 rx= i1 rx=1 o1 rx=1";
-    assert_eq!(holds(late).len(), LEVELS.len());
+    let late_write = "i0 wx=1 n0 wx=1 i0 rx= o0 rx= i1 rx=1 o1 rx=1";
+    assert_eq!(satisfied_levels(late_write).len(), LEVELS.len());
     // the effect is seen, its cause is not
-    let cause = "i0 wx=1 o0 wx=1 i1 rx=1,wy=1 o1 rx=1,wy=1 i2 ry=1 o2 ry=1 i2 rx= o2 rx=";
-    assert_eq!(holds(cause), ["read-committed", "read-atomic"]);
+    let missing_cause = "i0 wx=1 o0 wx=1 i1 rx=1,wy=1 o1 rx=1,wy=1 i2 ry=1 o2 ry=1 i2 rx= o2 rx=";
+    assert_eq!(satisfied_levels(missing_cause), ["read-committed", "read-atomic"]);
 }
 
 #[test]
-fn a_level_that_nothing_contradicts_is_proven_by_a_stronger_one_or_open() {
-    let word = |history: &History, model| match analyze_list_append(history).verdict(model) {
+fn each_level_classifies_long_forks_and_causality_violations() {
+    let verdict_name = |history: &History, model| match analyze_list_append(history).verdict(model) {
         crate::Verdict::Valid { .. } => "valid",
         crate::Verdict::Unknown(_) => "unknown",
         crate::Verdict::Invalid(_) => "invalid",
     };
     let fork = concurrent("ax1 ay1 rx1,ry rx,ry1");
-    let cause = concurrent("ax1 rx1,ay1 ry1,rx");
+    let missing_cause = concurrent("ax1 rx1,ay1 ry1,rx");
     let serial = concurrent("ax1 rx1,ay1 ry1,rx1");
-    for (model, at_fork, at_cause) in [
+    for (model, expected_for_fork, expected_for_missing_cause) in [
         (Model::ReadAtomic, "valid", "valid"),
         (Model::Causal, "valid", "invalid"),
         (Model::ParallelSnapshotIsolation, "valid", "invalid"),
@@ -319,64 +325,80 @@ fn a_level_that_nothing_contradicts_is_proven_by_a_stronger_one_or_open() {
         (Model::SnapshotIsolation, "invalid", "invalid"),
         (Model::UpdateSerializable, "valid", "invalid"),
     ] {
-        assert_eq!((word(&fork, model), word(&cause, model)), (at_fork, at_cause), "{model}");
-        assert_eq!(word(&serial, model), "valid", "{model}");
+        assert_eq!(
+            (verdict_name(&fork, model), verdict_name(&missing_cause, model)),
+            (expected_for_fork, expected_for_missing_cause),
+            "{model}"
+        );
+        assert_eq!(verdict_name(&serial, model), "valid", "{model}");
     }
 }
 
 #[test]
-fn registers_are_also_judged_without_inferring_their_versions() {
-    let word = |history: &str, model: Model| {
+fn registers_are_also_checked_without_an_inferred_version_order() {
+    let verdict_name = |history: &str, model: Model| {
         let options = crate::linearizable::Options::default();
-        let judged = crate::judge::judge(&format!("rw-register/{model}"), None, &self::history(history), options);
-        match judged.expect("a known level").verdict {
+        let result = crate::judge::judge(&format!("rw-register/{model}"), None, &self::history(history), options);
+        match result.expect("a known level").verdict {
             crate::Verdict::Valid { .. } => "valid",
             crate::Verdict::Unknown(_) => "unknown",
             crate::Verdict::Invalid(_) => "invalid",
         }
     };
-    let split = "i0 wx=1,wy=1 i1 wx=2,wy=2 o0 wx=1,wy=1 o1 wx=2,wy=2 i2 rx=,ry= o2 rx=1,ry=2";
+    let mixed_read = "i0 wx=1,wy=1 i1 wx=2,wy=2 o0 wx=1,wy=1 o1 wx=2,wy=2 i2 rx=,ry= o2 rx=1,ry=2";
     for model in [Model::ReadAtomic, Model::Causal, Model::Serializable, Model::StrictSerializable] {
-        assert_eq!(word(split, model), "invalid", "{model}");
+        assert_eq!(verdict_name(mixed_read, model), "invalid", "{model}");
     }
-    assert_eq!(word(split, Model::ReadCommitted), "valid");
+    assert_eq!(verdict_name(mixed_read, Model::ReadCommitted), "valid");
     // without real time, and with a blind write, a skew is no serial order
     let skew = "i0 wx=1,wy=1 i1 rx=,wy=2 i2 ry=,wx=2 o0 wx=1,wy=1 o1 rx=1,wy=2 o2 ry=1,wx=2";
-    let blind = "i0 wx=1,wz=1,ry= i1 wx=2,wy=2,rz= o0 wx=1,wz=1,ry= o1 wx=2,wy=2,rz=";
+    let blind_writes = "i0 wx=1,wz=1,ry= i1 wx=2,wy=2,rz= o0 wx=1,wz=1,ry= o1 wx=2,wy=2,rz=";
     for (history, model, expected) in [
         (skew, Model::RepeatableRead, "invalid"),
         (skew, Model::UpdateSerializable, "invalid"),
-        (blind, Model::RepeatableRead, "invalid"),
-        (blind, Model::ConsistentView, "invalid"),
-        (blind, Model::ParallelSnapshotIsolation, "invalid"),
+        (blind_writes, Model::RepeatableRead, "invalid"),
+        (blind_writes, Model::ConsistentView, "invalid"),
+        (blind_writes, Model::ParallelSnapshotIsolation, "invalid"),
     ] {
-        assert_eq!(word(history, model), expected, "{model}: {history}");
+        assert_eq!(verdict_name(history, model), expected, "{model}: {history}");
     }
-    assert_eq!((word(skew, Model::Prefix), word(blind, Model::SnapshotIsolation)), ("valid", "invalid"));
+    assert_eq!(
+        (verdict_name(skew, Model::Prefix), verdict_name(blind_writes, Model::SnapshotIsolation)),
+        ("valid", "invalid")
+    );
     // what reads two versions of a key is called no anomaly of a repeatable read by those who publish such
     let fuzzy = "i0 wx=1 i1 wx=2 i2 rx=,rx= o0 wx=1 o1 wx=2 o2 rx=1,rx=2";
-    assert_eq!(word(fuzzy, Model::ReadCommitted), "valid");
-    assert_eq!((word(fuzzy, Model::RepeatableRead), word(fuzzy, Model::ConsistentView)), ("invalid", "invalid"));
-    assert_eq!(word(fuzzy, Model::ReadAtomic), "invalid");
+    assert_eq!(verdict_name(fuzzy, Model::ReadCommitted), "valid");
+    assert_eq!(
+        (verdict_name(fuzzy, Model::RepeatableRead), verdict_name(fuzzy, Model::ConsistentView)),
+        ("invalid", "invalid")
+    );
+    assert_eq!(verdict_name(fuzzy, Model::ReadAtomic), "invalid");
     // a write follows what its transaction read already where reads are committed
-    let follows = "i0 wy=1 i1 ry=,wx=1,wy=2 i2 rx=,ry= o0 wy=1 o1 ry=1,wx=1,wy=2 o2 rx=1,ry=1";
-    assert_eq!((word(follows, Model::ReadCommitted), word(follows, Model::ConsistentView)), ("valid", "invalid"));
+    let write_follows_read = "i0 wy=1 i1 ry=,wx=1,wy=2 i2 rx=,ry= o0 wy=1 o1 ry=1,wx=1,wy=2 o2 rx=1,ry=1";
+    assert_eq!(
+        (
+            verdict_name(write_follows_read, Model::ReadCommitted),
+            verdict_name(write_follows_read, Model::ConsistentView)
+        ),
+        ("valid", "invalid")
+    );
     let serial = "i0 wx=1 o0 wx=1 i1 rx=,wx=2 o1 rx=1,wx=2 i2 rx= o2 rx=2";
     for model in Model::ALL {
-        assert_eq!(word(serial, *model), "valid", "{model}");
+        assert_eq!(verdict_name(serial, *model), "valid", "{model}");
     }
     let fractured = "i0 rx=,ry= i1 wx=1,wy=1 o1 wx=1,wy=1 o0 rx=1,ry=";
-    assert_eq!(word(fractured, Model::ReadCommitted), "valid");
-    assert_eq!(word(fractured, Model::MonotonicAtomicView), "invalid", "y was written with x");
-    assert_eq!(word(fractured, Model::CursorStability), "valid");
-    assert_eq!(word(fractured, Model::ReadAtomic), "invalid");
+    assert_eq!(verdict_name(fractured, Model::ReadCommitted), "valid");
+    assert_eq!(verdict_name(fractured, Model::MonotonicAtomicView), "invalid", "y was written with x");
+    assert_eq!(verdict_name(fractured, Model::CursorStability), "valid");
+    assert_eq!(verdict_name(fractured, Model::ReadAtomic), "invalid");
     // the write of 3 is before the read of it and after the one that was answered: only real time contradicts
     let stale = "i0 wx=1 o0 wx=1 i1 wx=2 o1 wx=2 i2 rx= o2 rx=1";
-    assert_eq!(word(stale, Model::Serializable), "valid");
-    assert_eq!(word(stale, Model::StrongSessionSerializable), "valid");
-    assert_eq!(word(stale, Model::StrictSerializable), "invalid");
-    let lost = "i2 wx=1,wy=2 i1 rx=,ry= i0 rx=,ry=,wx=3 o1 rx=,ry= o0 rx=,ry=,wx=3 i4 rx=,ry= o4 rx=3,ry=2";
-    assert_eq!(word(lost, Model::StrictSerializable), "invalid", "3 overwrites 1, so y was already 2");
+    assert_eq!(verdict_name(stale, Model::Serializable), "valid");
+    assert_eq!(verdict_name(stale, Model::StrongSessionSerializable), "valid");
+    assert_eq!(verdict_name(stale, Model::StrictSerializable), "invalid");
+    let partial_write = "i2 wx=1,wy=2 i1 rx=,ry= i0 rx=,ry=,wx=3 o1 rx=,ry= o0 rx=,ry=,wx=3 i4 rx=,ry= o4 rx=3,ry=2";
+    assert_eq!(verdict_name(partial_write, Model::StrictSerializable), "invalid", "3 overwrites 1, so y was already 2");
     let nothing_written = "i0 wx=1 o0 wx=1 i0 wx= o0 wx= i1 rx= o1 rx=";
-    assert_eq!(word(nothing_written, Model::StrictSerializable), "unknown", "nil is the initial value");
+    assert_eq!(verdict_name(nothing_written, Model::StrictSerializable), "unknown", "nil is the initial value");
 }

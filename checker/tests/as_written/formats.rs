@@ -3,12 +3,12 @@
 use super::check;
 
 #[test]
-fn operations_of_porcupine_are_read_as_they_are_marshalled() {
-    let operations = |seen: &str| {
+fn imports_marshaled_porcupine_operations() {
+    let operations = |read_result: &str| {
         format!(
             "[{{\"ClientId\": 0, \"Input\": {{\"Op\": \"put\", \"Key\": \"x\", \"Value\": \"1\"}}, \"Call\": 1000, \"Output\": {{\"Value\": \"\"}}, \"Return\": 2000}},\
               {{\"ClientId\": 1, \"Input\": {{\"Op\": \"append\", \"Key\": \"x\", \"Value\": \"2\"}}, \"Call\": 2100, \"Output\": {{\"Value\": \"\"}}, \"Return\": 2500}},\
-              {{\"ClientId\": 0, \"Input\": {{\"Op\": \"get\", \"Key\": \"x\", \"Value\": \"\"}}, \"Call\": 3000, \"Output\": {{\"Value\": \"{seen}\"}}, \"Return\": 3500}}]"
+              {{\"ClientId\": 0, \"Input\": {{\"Op\": \"get\", \"Key\": \"x\", \"Value\": \"\"}}, \"Call\": 3000, \"Output\": {{\"Value\": \"{read_result}\"}}, \"Return\": 3500}}]"
         )
     };
     check("kv", &operations("12"), "valid", "");
@@ -17,7 +17,7 @@ fn operations_of_porcupine_are_read_as_they_are_marshalled() {
 }
 
 #[test]
-fn sessions_of_dbcop_are_judged_without_times() {
+fn checks_dbcop_sessions_without_timestamps() {
     let data = |read: &str| {
         format!(
             "{{\"params\": {{\"id\": 0}}, \"info\": \"\", \"data\": [[{{\"events\": [{{\"Write\": {{\"variable\": 0, \"version\": 1}}}}], \"committed\": true}},\
@@ -28,23 +28,23 @@ fn sessions_of_dbcop_are_judged_without_times() {
     check("rw-register(session)/causal", &data("1"), "valid", "dbcop");
     check("rw-register(session)/causal", &data("null"), "invalid", "dbcop");
     check("rw-register(session)/causal", &data("0"), "invalid", "assuming that 0 is the initial value");
-    let old = "{\"params\": {}, \"data\": [[{\"events\": [{\"write\": true, \"variable\": 0, \"value\": 1, \"success\": true}], \"success\": false}],\
+    let legacy_format = "{\"params\": {}, \"data\": [[{\"events\": [{\"write\": true, \"variable\": 0, \"value\": 1, \"success\": true}], \"success\": false}],\
                [{\"events\": [{\"write\": false, \"variable\": 0, \"value\": 1, \"success\": true}], \"success\": true}]]}";
-    check("rw-register(session)/read-committed", old, "invalid", "");
+    check("rw-register(session)/read-committed", legacy_format, "invalid", "");
 }
 
 #[test]
-fn keys_of_polysi_begin_at_zero() {
+fn polysi_keys_have_an_initial_value_of_zero() {
     let sessions = "w(1,5,1,1)\nr(0,0,2,2)\nr(1,SEEN,2,2)\n";
     check("rw-register(session)/causal", &sessions.replace("SEEN", "5"), "valid", "is the initial value");
     check("rw-register(session)/causal", &sessions.replace("SEEN", "6"), "invalid", "");
 }
 
 #[test]
-fn rows_with_a_transaction_are_its_steps() {
-    let rows = |seen: &str| {
+fn groups_rows_by_their_transaction_id() {
+    let rows = |read_result: &str| {
         format!(
-            "start,end,client,txn,op,key,value\n1,2,a,1,write,x,1\n2,3,a,1,write,y,1\n4,5,b,1,read,x,1\n5,6,b,1,read,y,{seen}\n"
+            "start,end,client,txn,op,key,value\n1,2,a,1,write,x,1\n2,3,a,1,write,y,1\n4,5,b,1,read,x,1\n5,6,b,1,read,y,{read_result}\n"
         )
     };
     check("rw-register", &rows("1"), "valid", "");
@@ -52,10 +52,10 @@ fn rows_with_a_transaction_are_its_steps() {
     let sessions = "client,txn,op,key,value\na,1,write,x,1\na,2,write,y,1\nb,3,read,y,1\nb,3,read,x,SEEN\n";
     check("rw-register(session)/causal", &sessions.replace("SEEN", "1"), "valid", "");
     check("rw-register(session)/causal", &sessions.replace("SEEN", ""), "invalid", "");
-    let marked =
+    let with_begin_and_rollback =
         "start,end,client,txn,op,key,value\n1,2,a,1,begin,,\n2,3,a,1,write,x,1\n3,4,a,1,rollback,,\n5,6,b,2,read,x,1\n";
-    check("rw-register/read-committed", marked, "invalid", "");
-    check("rw-register/read-committed", &marked.replace("rollback", "commit"), "valid", "");
+    check("rw-register/read-committed", with_begin_and_rollback, "invalid", "");
+    check("rw-register/read-committed", &with_begin_and_rollback.replace("rollback", "commit"), "valid", "");
 }
 
 #[test]
@@ -69,7 +69,7 @@ fn text_may_begin_with_a_bracket() {
 }
 
 #[test]
-fn what_does_not_show_reads_and_writes_is_refused_with_a_way_to_a_table() {
+fn rejects_unsupported_formats_and_suggests_converting_to_csv() {
     for (text, name) in [
         ("10.0.0.1 - - [01/Jan/2024:00:00:00 +0000] \"PUT /kv/x HTTP/1.1\" 200 2 \"-\" \"curl/8\"\n", "an access log"),
         ("[{\"ClientId\":0,\"Kind\":false,\"Value\":{\"Op\":\"get\"},\"Id\":0}]", "Porcupine events"),

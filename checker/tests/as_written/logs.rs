@@ -2,14 +2,14 @@
 
 use super::check;
 
-/// Asserts that a file is a register's where `SEEN` is 1, and stale where it is `nothing`.
-fn check_register(text: &str, nothing: &str) {
+/// Asserts that a file is a register's where `SEEN` is 1, and stale where it is `null_literal`.
+fn check_register(text: &str, null_literal: &str) {
     check("register", &text.replace("SEEN", "1"), "valid", "");
-    check("register", &text.replace("SEEN", nothing), "invalid: stale-read", "");
+    check("register", &text.replace("SEEN", null_literal), "invalid: stale-read", "");
 }
 
 #[test]
-fn lines_of_names_and_values_are_events() {
+fn imports_key_value_log_lines() {
     let log = "ts=2024-05-01T12:00:00.001Z level=info msg=\"it starts\"\n\
                ts=2024-05-01T12:00:00.002Z client=1 type=invoke f=write key=x value=1\n\
                ts=2024-05-01T12:00:00.004Z client=1 type=ok f=write key=x value=1\n\
@@ -17,12 +17,12 @@ fn lines_of_names_and_values_are_events() {
                ts=2024-05-01T12:00:00.014Z client=2 type=ok f=read key=x value=SEEN\n";
     check_register(log, "");
     check("register", &log.replace("SEEN", "1"), "valid", "do not describe an operation: 1");
-    let behind_times = log.replace("ts=", "").replace("Z ", "Z INFO ");
-    check_register(&behind_times, "");
+    let with_timestamp_prefix = log.replace("ts=", "").replace("Z ", "Z INFO ");
+    check_register(&with_timestamp_prefix, "");
 }
 
 #[test]
-fn tables_of_terminals_and_issues_have_lines_drawn() {
+fn imports_tables_with_ascii_borders() {
     check_register(
         "| client | start | end | op | value |\n|---|:--|---|---|---|\n| 1 | 0.001 | 0.002 | write | 1 |\n| 2 | 0.003 | 0.004 | read | SEEN |\n",
         "",
@@ -38,7 +38,7 @@ fn tables_of_terminals_and_issues_have_lines_drawn() {
 }
 
 #[test]
-fn documents_of_mongodb_have_types() {
+fn imports_mongodb_documents_with_type_wrappers() {
     check_register(
         "{\"_id\":{\"$oid\":\"50\"},\"client\":1,\"op\":\"write\",\"value\":{\"$numberLong\":\"1\"},\"start\":{\"$date\":\"2024-05-01T12:00:00.001Z\"},\"end\":{\"$date\":\"2024-05-01T12:00:00.004Z\"}}\n\
          {\"_id\":{\"$oid\":\"51\"},\"client\":2,\"op\":\"read\",\"value\":SEEN,\"start\":{\"$date\":\"2024-05-01T12:00:00.011Z\"},\"end\":{\"$date\":\"2024-05-01T12:00:00.014Z\"}}\n",
@@ -52,7 +52,7 @@ fn documents_of_mongodb_have_types() {
 }
 
 #[test]
-fn what_languages_print_is_refused_by_name() {
+fn rejects_python_and_go_debug_output_with_a_hint() {
     check("register", "[{'process': 0, 'type': 'invoke', 'f': 'write', 'value': 1}]", "refused", "json.dump");
     check(
         "register",

@@ -1,51 +1,56 @@
 //! The order of events: the file's, or that of the times where logs were joined.
 
-use super::{check, said};
+use super::{check, check_output};
 
 /// Objects of events written `time process type f value`.
-fn timed(events: &str) -> String {
+fn timestamped_jsonl(events: &str) -> String {
     let event = |event: &str| {
-        let words: Vec<&str> = event.trim().split(' ').collect();
-        let [time, process, kind, f, value] = words[..] else { panic!("{event}") };
+        let fields: Vec<&str> = event.trim().split(' ').collect();
+        let [time, process, kind, f, value] = fields[..] else { panic!("{event}") };
         format!("{{\"time\":{time},\"process\":{process},\"type\":\"{kind}\",\"f\":\"{f}\",\"value\":{value}}}\n")
     };
     events.split(';').map(event).collect()
 }
 
 #[test]
-fn logs_that_were_joined_are_sorted_by_time() {
+fn sorts_concatenated_logs_by_time() {
     let stale =
         "1 0 invoke write 1;2 0 ok write 1;5 0 invoke read null;6 0 ok read 1;3 1 invoke write 2;4 1 ok write 2";
-    check("register", &timed(stale), "invalid: stale-read", "line 5 is out of order");
-    check("register", &timed(&stale.replace("ok read 1", "ok read 2")), "valid", "sorted the lines by `time`");
+    check("register", &timestamped_jsonl(stale), "invalid: stale-read", "line 5 is out of order");
+    check(
+        "register",
+        &timestamped_jsonl(&stale.replace("ok read 1", "ok read 2")),
+        "valid",
+        "sorted the lines by `time`",
+    );
     // each client did one thing, at the same time
     let overlapping = "0 0 invoke write 1;9 0 ok write 1;1 1 invoke read null;2 1 ok read null";
-    check("register", &timed(overlapping), "valid", "sorted the lines by `time`");
+    check("register", &timestamped_jsonl(overlapping), "valid", "sorted the lines by `time`");
 }
 
 #[test]
-fn a_recorder_that_writes_two_lines_the_wrong_way_round_keeps_its_order() {
+fn keeps_file_order_despite_small_timestamp_jitter() {
     let jitter =
         "1 0 invoke write 1;5 1 invoke read null;4 0 ok write 1;6 1 ok read 1;8 0 invoke read null;9 0 ok read 1";
-    assert_eq!(said("register", None, timed(jitter).as_bytes()), "valid");
+    assert_eq!(check_output("register", None, timestamped_jsonl(jitter).as_bytes()), "valid");
 }
 
 #[test]
-fn an_order_that_can_t_be_known_is_refused_with_its_line() {
-    let back =
+fn rejects_an_ambiguous_order_and_reports_the_line() {
+    let time_goes_backward =
         "5 0 invoke write 1;6 0 ok write 1;1 0 invoke read null;2 0 ok read 1;3 1 invoke read null;4 1 ok read null";
-    check("register", &timed(back), "refused: line 4", "sort the lines");
-    let coarse = "1 0 invoke write 1;1 0 ok write 1;1 0 invoke write 2;1 0 ok write 2;3 0 invoke read null;3 0 ok read 2;\
+    check("register", &timestamped_jsonl(time_goes_backward), "refused: line 4", "sort the lines");
+    let coarse_timestamps = "1 0 invoke write 1;1 0 ok write 1;1 0 invoke write 2;1 0 ok write 2;3 0 invoke read null;3 0 ok read 2;\
                   1 1 invoke read null;1 1 ok read 1;1 1 invoke read null;1 1 ok read 1";
-    check("register", &timed(coarse), "refused: line 7", "equal");
+    check("register", &timestamped_jsonl(coarse_timestamps), "refused: line 7", "equal");
     // a collector writes what clients tell it, whose clocks differ
     let skewed =
         "1 0 invoke write 1;2 0 ok write 1;0 1 invoke read null;1 1 ok read 1;3 0 invoke write 2;4 0 ok write 2";
-    check("register", &timed(skewed), "refused: line 4", "remove `time`");
+    check("register", &timestamped_jsonl(skewed), "refused: line 4", "remove `time`");
 }
 
 #[test]
-fn the_lines_of_jepsen_keep_their_order_whatever_their_times() {
+fn jepsen_histories_keep_file_order_regardless_of_timestamps() {
     let event = |time: u64, process: u64, kind: &str, f: &str, value: &str| {
         format!("{{:time {time} :process {process} :type {kind} :f {f} :value {value}}}\n")
     };
@@ -62,25 +67,25 @@ fn the_lines_of_jepsen_keep_their_order_whatever_their_times() {
 }
 
 #[test]
-fn logs_with_an_index_each_have_no_common_order() {
+fn rejects_concatenated_logs_with_overlapping_indices() {
     let log = |process: u64, f: &str, value: &str| {
         format!(
             "{{:index 0 :process {process} :type :invoke :f {f}}} {{:index 1 :process {process} :type :ok :f {f} :value {value}}}\n"
         )
     };
     check("register", &(log(0, ":write", "1") + &log(1, ":read", "nil")), "refused: line 2", "`index`");
-    let counted = (log(0, ":write", "1") + &log(1, ":read", "nil"))
+    let with_unique_indices = (log(0, ":write", "1") + &log(1, ":read", "nil"))
         .replacen(":index 0", ":index 2", 1)
         .replacen(":index 1", ":index 3", 1);
-    check("register", &counted, "valid", "sorted the lines by `index`");
+    check("register", &with_unique_indices, "valid", "sorted the lines by `index`");
 }
 
 #[test]
-fn events_are_named_by_the_index_of_their_file() {
+fn keeps_event_indices_from_the_file_if_they_are_unique() {
     let text = "{:index 7 :process 0 :type :invoke :f :read} {:index 8 :process 0 :type :ok :f :read :value 1}";
     let history = netsplit_checker::formats::read(text.as_bytes(), None).expect("Jepsen's maps").history;
     assert_eq!(history.events.iter().map(|event| event.index).collect::<Vec<_>>(), [7, 8]);
-    let repeated =
+    let with_duplicate_index =
         netsplit_checker::formats::read(text.replace('8', "7").as_bytes(), None).expect("Jepsen's maps").history;
-    assert_eq!(repeated.events.iter().map(|event| event.index).collect::<Vec<_>>(), [0, 1]);
+    assert_eq!(with_duplicate_index.events.iter().map(|event| event.index).collect::<Vec<_>>(), [0, 1]);
 }

@@ -4,7 +4,7 @@ use super::{check, edn};
 
 /// Builds a table of sequential operations on one key from rows of the form `f,value,result`.
 fn table(rows: &[&str]) -> String {
-    let rows = rows.iter().enumerate().map(|(at, row)| format!("{},{},{row}\n", 2 * at + 1, 2 * at + 2));
+    let rows = rows.iter().enumerate().map(|(index, row)| format!("{},{},{row}\n", 2 * index + 1, 2 * index + 2));
     format!("start,end,f,value,result\n{}", rows.collect::<String>())
 }
 
@@ -62,11 +62,11 @@ fn a_write_that_returned_an_error_may_or_may_not_have_taken_effect() {
         "{:status 500}",
         "[:error :timeout]",
     ] {
-        for (seen, verdict) in [("1", "valid"), ("2", "valid"), ("3", "invalid")] {
-            let rows = ["put,1,OK", &format!("put,2,{error}"), &format!("get,,{seen}")];
+        for (read_result, verdict) in [("1", "valid"), ("2", "valid"), ("3", "invalid")] {
+            let rows = ["put,1,OK", &format!("put,2,{error}"), &format!("get,,{read_result}")];
             check("register", &table(&rows), verdict, "");
             let writes = format!("0 invoke write 1;0 ok write 1;0 invoke write 2;0 ok write {error}");
-            check("register", &edn(&format!("{writes};1 invoke read nil;1 ok read {seen}")), verdict, "`info`");
+            check("register", &edn(&format!("{writes};1 invoke read nil;1 ok read {read_result}")), verdict, "`info`");
         }
     }
     check("register", &table(&["put,1,OK", "delete,,ERR no leader", "get,,1"]), "valid", "");
@@ -88,7 +88,7 @@ fn an_acknowledged_write_must_be_visible() {
 
 #[test]
 fn responses_may_carry_a_version() {
-    for (of_write, of_read) in [
+    for (write_response, read_response) in [
         ("{:value VALUE :version N}", "{:value VALUE :version N}"),
         ("{:data VALUE :rev N}", "{:data VALUE :rev N :node :n2}"),
         ("{:version N}", "{:value VALUE :version N}"),
@@ -97,17 +97,18 @@ fn responses_may_carry_a_version() {
         ("[N VALUE]", "[N VALUE]"),
     ] {
         // The first value equals its version, so only the second write shows which is which.
-        let fill = |shape: &str, (value, version): (&str, &str)| shape.replace("VALUE", value).replace('N', version);
+        let fill_template =
+            |template: &str, (value, version): (&str, &str)| template.replace("VALUE", value).replace('N', version);
         let (old, new) = (("1", "1"), ("7", "2"));
         let writes = format!(
             "0 invoke write 1;0 ok write {};0 invoke write 7;0 ok write {}",
-            fill(of_write, old),
-            fill(of_write, new)
+            fill_template(write_response, old),
+            fill_template(write_response, new)
         );
-        for (seen, verdict) in [(new, "valid"), (old, "invalid: stale-read"), (("8", "2"), "invalid")] {
+        for (read_result, verdict) in [(new, "valid"), (old, "invalid: stale-read"), (("8", "2"), "invalid")] {
             check(
                 "register",
-                &edn(&format!("{writes};1 invoke read nil;1 ok read {}", fill(of_read, seen))),
+                &edn(&format!("{writes};1 invoke read nil;1 ok read {}", fill_template(read_response, read_result))),
                 verdict,
                 "",
             );

@@ -1,9 +1,9 @@
 //! Tables of spreadsheets and scripts, JSON in any shape, and Jepsen's logs of every age.
 
-use super::{check, said};
+use super::{check, check_output};
 
 /// Two writes and a read of the first: stale.
-const STALE: &str = "index,time,process,node,type,f,key,value,error
+const STALE_READ_CSV: &str = "index,time,process,node,type,f,key,value,error
 0,9000000,0,n4,invoke,write,\"\"\"k0\"\"\",1,
 1,10000000,0,n4,ok,write,\"\"\"k0\"\"\",1,
 2,13000000,1,n5,invoke,write,\"\"\"k0\"\"\",2,
@@ -12,37 +12,37 @@ const STALE: &str = "index,time,process,node,type,f,key,value,error
 5,1360000000,2,n5,ok,read,\"\"\"k0\"\"\",1,
 ";
 
-fn rows(change: impl Fn(&str) -> String) -> String {
-    STALE.lines().map(|line| change(line) + "\n").collect()
+fn map_rows(transform: impl Fn(&str) -> String) -> String {
+    STALE_READ_CSV.lines().map(|line| transform(line) + "\n").collect()
 }
 
 #[test]
-fn a_table_is_read_whichever_spreadsheet_saved_it() {
-    let utf16 = |mark: [u8; 2], bytes: fn(u16) -> [u8; 2]| {
-        mark.into_iter().chain(STALE.encode_utf16().flat_map(bytes)).collect::<Vec<u8>>()
+fn imports_csv_from_any_spreadsheet_dialect() {
+    let utf16 = |byte_order_mark: [u8; 2], bytes: fn(u16) -> [u8; 2]| {
+        byte_order_mark.into_iter().chain(STALE_READ_CSV.encode_utf16().flat_map(bytes)).collect::<Vec<u8>>()
     };
     let texts = [
-        ("ours", STALE.to_owned()),
-        ("semicolons", STALE.replace(',', ";")),
-        ("tabs", STALE.replace(',', "\t")),
-        ("sep=", format!("sep=;\r\n{}", STALE.replace(',', ";"))),
-        ("empty columns", rows(|line| format!("{line},,"))),
-        ("empty rows", format!("{STALE},,,,,,,,\n,,,,,,,,\n\n")),
-        ("a title", format!("My run\n\n{STALE}")),
-        ("capitals", STALE.replacen("index,time,process,node,type,f", "Index,TIME,Process,Node,Type,F", 1)),
+        ("ours", STALE_READ_CSV.to_owned()),
+        ("semicolons", STALE_READ_CSV.replace(',', ";")),
+        ("tabs", STALE_READ_CSV.replace(',', "\t")),
+        ("sep=", format!("sep=;\r\n{}", STALE_READ_CSV.replace(',', ";"))),
+        ("empty columns", map_rows(|line| format!("{line},,"))),
+        ("empty rows", format!("{STALE_READ_CSV},,,,,,,,\n,,,,,,,,\n\n")),
+        ("a title", format!("My run\n\n{STALE_READ_CSV}")),
+        ("capitals", STALE_READ_CSV.replacen("index,time,process,node,type,f", "Index,TIME,Process,Node,Type,F", 1)),
         (
             "another order",
-            rows(|line| {
+            map_rows(|line| {
                 let mut cells: Vec<&str> = line.split(',').collect();
                 cells.reverse();
                 cells.join(",")
             }),
         ),
-        ("fewer columns", rows(|line| line.split(',').skip(2).collect::<Vec<_>>().join(","))),
-        ("plain keys", STALE.replace("\"\"\"k0\"\"\"", "k0")),
+        ("fewer columns", map_rows(|line| line.split(',').skip(2).collect::<Vec<_>>().join(","))),
+        ("plain keys", STALE_READ_CSV.replace("\"\"\"k0\"\"\"", "k0")),
         (
             "quotes everywhere",
-            STALE
+            STALE_READ_CSV
                 .replace("\"\"\"k0\"\"\"", "k0")
                 .lines()
                 .map(|line| format!("\"{}\"\n", line.replace(',', "\",\"")))
@@ -51,29 +51,35 @@ fn a_table_is_read_whichever_spreadsheet_saved_it() {
         ),
         (
             "a shortened time",
-            STALE.replace("1260000000", "1.26E+09").replace("1360000000", "1.36E+09").replacen("index,", "Index,", 1),
+            STALE_READ_CSV
+                .replace("1260000000", "1.26E+09")
+                .replace("1360000000", "1.36E+09")
+                .replacen("index,", "Index,", 1),
         ),
         (
             "numbers of clients with an exponent",
-            STALE.replace(",n4,", "E+00,n4,").replace(",n5,", ".0,n5,").replacen("index,", "Index,", 1),
+            STALE_READ_CSV.replace(",n4,", "E+00,n4,").replace(",n5,", ".0,n5,").replacen("index,", "Index,", 1),
         ),
-        ("CRLF", STALE.replace('\n', "\r\n")),
-        ("CR", STALE.replace('\n', "\r")),
-        ("a byte order mark", format!("\u{feff}{STALE}")),
+        ("CRLF", STALE_READ_CSV.replace('\n', "\r\n")),
+        ("CR", STALE_READ_CSV.replace('\n', "\r")),
+        ("a byte order mark", format!("\u{feff}{STALE_READ_CSV}")),
     ];
-    let little = ("UTF-16", utf16([0xff, 0xfe], u16::to_le_bytes));
-    let big = ("UTF-16 BE", utf16([0xfe, 0xff], u16::to_be_bytes));
-    for (name, bytes) in texts.into_iter().map(|(name, text)| (name, text.into_bytes())).chain([little, big]) {
-        let said = said("register", None, &bytes);
-        assert!(said.starts_with("invalid: stale-read"), "{name}: {said}");
+    let little_endian = ("UTF-16", utf16([0xff, 0xfe], u16::to_le_bytes));
+    let big_endian = ("UTF-16 BE", utf16([0xfe, 0xff], u16::to_be_bytes));
+    for (name, bytes) in
+        texts.into_iter().map(|(name, text)| (name, text.into_bytes())).chain([little_endian, big_endian])
+    {
+        let output = check_output("register", None, &bytes);
+        assert!(output.starts_with("invalid: stale-read"), "{name}: {output}");
     }
 }
 
 #[test]
-fn an_error_names_the_line_however_lines_end() {
-    let wrong = STALE.replacen("index,", "Index,", 1).replace("5,1360000000,2,n5,ok", "5,1360000000,2,n5,odd");
-    for end in ["\n", "\r\n", "\r"] {
-        check("register", &wrong.replace('\n', end), "refused: line 7: `type` must be", "odd");
+fn errors_report_the_line_number_for_any_line_ending() {
+    let invalid_csv =
+        STALE_READ_CSV.replacen("index,", "Index,", 1).replace("5,1360000000,2,n5,ok", "5,1360000000,2,n5,odd");
+    for line_ending in ["\n", "\r\n", "\r"] {
+        check("register", &invalid_csv.replace('\n', line_ending), "refused: line 7: `type` must be", "odd");
     }
     check("register", "process,f,value\n0,read,1\n", "refused: line 1", "no column `type`");
     check("register", "type,process,value\ninvoke,0,1\n", "refused: line 1", "no column `f`");
@@ -81,7 +87,7 @@ fn an_error_names_the_line_however_lines_end() {
 }
 
 #[test]
-fn a_whole_operation_may_stand_in_a_row() {
+fn imports_one_row_per_operation() {
     let lines = |read: &str| {
         format!(
             "start,end,client,op,key,value,result\n0.001,0.002,c1,write,x,1,ok\n0.005,0.006,c3,read,x,{read},ok\n0.003,0.004,c2,write,x,2,ok\n"
@@ -111,7 +117,7 @@ fn a_whole_operation_may_stand_in_a_row() {
 }
 
 #[test]
-fn values_are_read_as_scripts_write_them() {
+fn parses_python_and_spreadsheet_literals() {
     let txn = |value: &str| {
         format!(
             "process,type,f,value\n0,invoke,txn,\"[['append', 'x', 1]]\"\n0,ok,txn,\"[['append', 'x', 1]]\"\n0,invoke,txn,\"[['r', 'x', None]]\"\n0,ok,txn,\"{value}\"\n"
@@ -119,15 +125,15 @@ fn values_are_read_as_scripts_write_them() {
     };
     check("list-append", &txn("[['r', 'x', [1]]]"), "valid", "");
     check("list-append", &txn("[['r', 'x', []]]"), "invalid", "");
-    let flag = |read: &str| {
+    let boolean_history = |read: &str| {
         format!("process,type,f,value\n0,invoke,write,TRUE\n0,ok,write,true\n0,invoke,read,\n0,ok,read,{read}\n")
     };
-    check("register", &flag("True"), "valid", "");
-    check("register", &flag("FALSE"), "invalid", "");
+    check("register", &boolean_history("True"), "valid", "");
+    check("register", &boolean_history("FALSE"), "invalid", "");
 }
 
 #[test]
-fn numbers_that_a_spreadsheet_shortened_decide_nothing_against_a_system() {
+fn numbers_rounded_by_a_spreadsheet_make_the_verdict_unknown() {
     let rows = |read: &str| {
         format!(
             "process,type,f,value\n0,invoke,write,12345678901234567\n0,ok,write,12345678901234567\n0,invoke,read,\n0,ok,read,{read}\n"
@@ -139,7 +145,7 @@ fn numbers_that_a_spreadsheet_shortened_decide_nothing_against_a_system() {
 }
 
 #[test]
-fn objects_are_read_on_several_lines_and_inside_another() {
+fn imports_pretty_printed_and_nested_json() {
     let pretty = "{\n  \"process\": 0,\n  \"type\": \"invoke\",\n  \"f\": \"read\",\n  \"latency\": {\"ms\": 3}\n}\n{\n  \"process\": 0,\n  \"type\": \"ok\",\n  \"f\": \"read\",\n  \"value\": 1\n}\n";
     check("register", pretty, "invalid", "");
     let array = pretty.replace("}\n{", "},\n{");
@@ -154,21 +160,21 @@ fn objects_are_read_on_several_lines_and_inside_another() {
     let edn =
         "{:name \"a\" :history [{:process 0 :type :invoke :f :read} {:process 0 :type :ok :f :read :value 1}] :x 1}";
     check("register", edn, "invalid", "`:history`");
-    let own = "{\"index\":0,\"process\":0,\"type\":\"invoke\",\"f\":\"read\",\"took\":3}\n{\"index\":1,\"process\":0,\"type\":\"ok\",\"f\":\"read\",\"value\":1}\n";
-    check("register", own, "invalid", "");
+    let native_jsonl = "{\"index\":0,\"process\":0,\"type\":\"invoke\",\"f\":\"read\",\"took\":3}\n{\"index\":1,\"process\":0,\"type\":\"ok\",\"f\":\"read\",\"value\":1}\n";
+    check("register", native_jsonl, "invalid", "");
 }
 
 #[test]
-fn jepsen_s_logs_are_read_whatever_their_age() {
+fn imports_logs_from_all_jepsen_versions() {
     let lines = ["0\t:invoke\t:write\t1", "0\t:ok\t:write\t1", "1\t:invoke\t:read\tnil", "1\t:ok\t:read\t2"];
-    for before in [
+    for log_prefix in [
         "",
         "INFO  jepsen.util - ",
         "INFO [2017-03-30 15:28:17,423] jepsen worker 2 - jepsen.util ",
         "2022-07-28 07:56:05,331{GMT}\tINFO\t[jepsen worker 4] jepsen.util: [ 183823060135 ] ",
         "2026-03-02 10:11:12,131{GMT}\tINFO\t[jepsen worker 0] jepsen.print: ",
     ] {
-        let log = lines.iter().map(|line| format!("{before}{line}\n")).collect::<Vec<_>>().concat();
+        let log = lines.iter().map(|line| format!("{log_prefix}{line}\n")).collect::<Vec<_>>().concat();
         check("register", &log, "invalid", "");
         check("register", &log.replace('\t', "   "), "invalid", "");
         check("register", &log.replace("\t2\n", "\t1\n"), "valid", "");
@@ -176,7 +182,7 @@ fn jepsen_s_logs_are_read_whatever_their_age() {
 }
 
 #[test]
-fn files_that_hold_no_history_are_said_by_name() {
+fn identifies_files_that_are_not_histories() {
     for (bytes, name) in [
         (&b"PK\x03\x04\x14\0"[..], "Excel"),
         (b"\xfd7zXZ\0", "xz"),
@@ -189,13 +195,13 @@ fn files_that_hold_no_history_are_said_by_name() {
             "netsplit replay",
         ),
     ] {
-        let said = said("register", None, bytes);
-        assert!(said.starts_with("refused: line 1: this file is not a history") && said.contains(name), "{said}");
+        let output = check_output("register", None, bytes);
+        assert!(output.starts_with("refused: line 1: this file is not a history") && output.contains(name), "{output}");
     }
 }
 
 #[test]
-fn numbers_and_characters_of_edn_are_those_that_they_name() {
+fn parses_edn_hex_numbers_and_character_escapes() {
     let read = |written: &str, read: &str| {
         super::edn(&format!("0 invoke write {written};0 ok write {written};0 invoke read nil;0 ok read {read}"))
     };

@@ -3,7 +3,7 @@
 use super::{check, edn};
 
 #[test]
-fn tuples_are_taken_apart_where_reads_are_asked_with_a_key_and_nil() {
+fn splits_tuples_if_reads_are_invoked_with_a_key_and_nil() {
     let lines = |read: &str| {
         edn(&format!(
             "0 invoke write [0 3];0 ok write [0 3];0 invoke write [1 5];0 ok write [1 5];1 invoke read [0 nil];1 ok read {read}"
@@ -33,7 +33,7 @@ fn tuples_are_taken_apart_where_reads_are_asked_with_a_key_and_nil() {
 }
 
 #[test]
-fn a_client_with_a_name_is_a_client() {
+fn accepts_names_as_process_ids() {
     let lines = |read: &str| {
         format!(
             "[{{\"process\":\"writer\",\"type\":\"invoke\",\"f\":\"write\",\"value\":1}},\
@@ -45,21 +45,21 @@ fn a_client_with_a_name_is_a_client() {
     };
     check("register", &lines("1"), "valid", "`writer` is process 1");
     check("register", &lines("null"), "invalid", "");
-    let own = lines("null").replace("},", "}\n").replace(['[', ']'], "");
+    let native_jsonl = lines("null").replace("},", "}\n").replace(['[', ']'], "");
     let mut index = 0;
-    let own = own.lines().map(|line| {
+    let native_jsonl = native_jsonl.lines().map(|line| {
         index += 1;
         line.trim().replacen('{', &format!("{{\"index\":{index},"), 1) + "\n"
     });
-    check("register", &own.collect::<String>(), "invalid", "`writer` is process 1");
+    check("register", &native_jsonl.collect::<String>(), "invalid", "`writer` is process 1");
     check("register", &edn(":a invoke write 1;:a ok write 1;:b invoke read nil;:b ok read nil"), "invalid", "");
 }
 
 #[test]
-fn the_operations_tell_the_model_unless_there_are_only_reads() {
-    let likeliest = |events: &str| {
+fn infers_the_model_unless_the_operations_are_ambiguous() {
+    let infer_model = |events: &str| {
         let history = netsplit_checker::formats::read(edn(events).as_bytes(), None).expect("Jepsen's maps").history;
-        netsplit_checker::fitting::likeliest(&history)
+        netsplit_checker::fitting::infer_model(&history)
     };
     for (events, model) in [
         ("0 invoke write 1;0 ok write 1;0 invoke read nil;0 ok read 1", Some("register")),
@@ -80,6 +80,6 @@ fn the_operations_tell_the_model_unless_there_are_only_reads() {
         ("0 invoke read nil;0 ok read [10 10]", None),
         ("0 invoke frobnicate nil;0 ok frobnicate nil", None),
     ] {
-        assert_eq!(likeliest(events), model, "{events}");
+        assert_eq!(infer_model(events), model, "{events}");
     }
 }

@@ -4,12 +4,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use netsplit_checker::formats::{self, Format, Limits, Unpacking};
+use netsplit_checker::formats::{self, DecompressionLimits, Format, Limits};
 use netsplit_checker::models::Options;
 use netsplit_checker::{Actor, Event, History, Kind, Value, judge, linearizable, lint};
 
 /// One small file a format, with a little of everything that its reader knows.
-const SEEDS: [(Format, &str); 8] = [
+const SEED_FILES: [(Format, &str); 8] = [
     (
         Format::Jsonl,
         "{\"index\":0,\"time\":5,\"process\":0,\"node\":\"n1\",\"type\":\"invoke\",\"f\":\"cas\",\"key\":\"k\",\"value\":[1,2.5e3]}\n\
@@ -46,7 +46,7 @@ const SEEDS: [(Format, &str); 8] = [
 ];
 
 /// Pieces that parsers stumble over.
-const PIECES: [&[u8]; 24] = [
+const TRICKY_FRAGMENTS: [&[u8]; 24] = [
     b"\"",
     b"\\",
     b"{",
@@ -74,9 +74,9 @@ const PIECES: [&[u8]; 24] = [
 ];
 
 /// Numbers from a fixed start (`SplitMix64`, Steele et al. 2014).
-struct Dice(u64);
+struct Rng(u64);
 
-impl Dice {
+impl Rng {
     fn below(&mut self, bound: usize) -> usize {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mut z = self.0;
@@ -86,85 +86,85 @@ impl Dice {
     }
 
     fn mutate(&mut self, bytes: &mut Vec<u8>) {
-        let at = self.below(bytes.len() + 1);
-        let to = at + self.below(bytes.len() - at + 1).min(40);
-        let piece = match self.below(5) {
+        let start = self.below(bytes.len() + 1);
+        let range_end = start + self.below(bytes.len() - start + 1).min(40);
+        let replacement = match self.below(5) {
             0 => Vec::new(),
             1 => vec![u8::try_from(self.below(256)).expect("a byte")],
-            2 => PIECES[self.below(PIECES.len())].repeat(1 + self.below(200)),
-            3 => bytes[at..to].repeat(2),
-            _ => PIECES[self.below(PIECES.len())].to_vec(),
+            2 => TRICKY_FRAGMENTS[self.below(TRICKY_FRAGMENTS.len())].repeat(1 + self.below(200)),
+            3 => bytes[start..range_end].repeat(2),
+            _ => TRICKY_FRAGMENTS[self.below(TRICKY_FRAGMENTS.len())].to_vec(),
         };
-        let end = if self.below(2) == 0 { at } else { to };
-        bytes.splice(at..end, piece);
+        let end = if self.below(2) == 0 { start } else { range_end };
+        bytes.splice(start..end, replacement);
     }
 }
 
 /// Reads `bytes` as `format`; what is read can be written and is then the same.
-fn survive(bytes: &[u8], format: Option<Format>) -> bool {
+fn parse_and_round_trip(bytes: &[u8], format: Option<Format>) -> bool {
     let limits = Limits { record_bytes: 1 << 16, depth: 64, memory_bytes: 1 << 20 };
-    if let Some(plain) = formats::read_plain(bytes, format, limits, Unpacking::default()) {
+    if let Some(fast_result) = formats::read_plain(bytes, format, limits, DecompressionLimits::default()) {
         let unbounded = Limits { memory_bytes: u64::MAX, ..limits };
-        let found = formats::read_within(bytes, format, unbounded)
+        let imported = formats::read_with_limits(bytes, format, unbounded)
             .expect("a history that the fast reader accepts is well formed");
-        assert_eq!(plain.history(), found.history, "{format:?}: {}", String::from_utf8_lossy(bytes));
-        assert!(found.warnings.is_empty() && found.lint() == lint::Report::default());
+        assert_eq!(fast_result.history(), imported.history, "{format:?}: {}", String::from_utf8_lossy(bytes));
+        assert!(imported.warnings.is_empty() && imported.lint() == lint::Report::default());
     }
-    let Ok(found) = formats::read_within(bytes, format, limits) else { return false };
-    let _ = found.lint();
-    let _ = formats::independent::split(found.history.clone());
-    let mut written = Vec::new();
-    formats::write(Format::Jsonl, &found.history, &mut written).expect("writing to a vector cannot fail");
-    let again = formats::read(&written[..], Some(Format::Jsonl)).expect("a written history can be read back");
-    assert_eq!(again.history, found.history, "{format:?}: {}", String::from_utf8_lossy(bytes));
+    let Ok(imported) = formats::read_with_limits(bytes, format, limits) else { return false };
+    let _ = imported.lint();
+    let _ = formats::independent::split(imported.history.clone());
+    let mut serialized = Vec::new();
+    formats::write(Format::Jsonl, &imported.history, &mut serialized).expect("writing to a vector cannot fail");
+    let reparsed = formats::read(&serialized[..], Some(Format::Jsonl)).expect("a written history can be read back");
+    assert_eq!(reparsed.history, imported.history, "{format:?}: {}", String::from_utf8_lossy(bytes));
     true
 }
 
 #[test]
-fn the_seeds_are_read_in_the_format_they_are_in() {
-    for (format, text) in SEEDS {
-        assert_eq!(formats::read(text.as_bytes(), None).map(|found| found.format), Ok(format), "{format}");
+fn detects_the_format_of_each_seed_file() {
+    for (format, text) in SEED_FILES {
+        assert_eq!(formats::read(text.as_bytes(), None).map(|imported| imported.format), Ok(format), "{format}");
     }
 }
 
 #[test]
-fn mutated_files_are_read_or_refused() {
-    for (format, text) in SEEDS {
-        let mut dice = Dice(1);
-        let mut read = 0;
+fn mutated_files_are_parsed_or_rejected() {
+    for (format, text) in SEED_FILES {
+        let mut rng = Rng(1);
+        let mut parsed_count = 0;
         for _ in 0..2000 {
             let mut bytes = text.as_bytes().to_vec();
-            for _ in 0..=dice.below(4) {
-                dice.mutate(&mut bytes);
+            for _ in 0..=rng.below(4) {
+                rng.mutate(&mut bytes);
             }
-            read += u32::from(survive(&bytes, Some(format)));
-            survive(&bytes, None);
+            parsed_count += u32::from(parse_and_round_trip(&bytes, Some(format)));
+            parse_and_round_trip(&bytes, None);
         }
         // all refused would test nothing but the first line of each reader
-        assert!((20..2000).contains(&read), "{format}: {read} of 2000 were read");
+        assert!((20..2000).contains(&parsed_count), "{format}: {parsed_count} of 2000 were read");
     }
 }
 
 #[test]
-fn random_bytes_are_read_or_refused() {
-    let mut dice = Dice(2);
+fn random_bytes_are_parsed_or_rejected() {
+    let mut rng = Rng(2);
     for _ in 0..4000 {
-        let length = dice.below(200);
-        let bytes: Vec<u8> = (0..length).map(|_| u8::try_from(dice.below(256)).unwrap()).collect();
-        survive(&bytes, None);
-        survive(&bytes, Some(Format::ALL[dice.below(8)]));
-        let packed = [b"\x1f\x8b\x08\0".as_slice(), &bytes].concat();
-        survive(&packed, None);
+        let length = rng.below(200);
+        let bytes: Vec<u8> = (0..length).map(|_| u8::try_from(rng.below(256)).unwrap()).collect();
+        parse_and_round_trip(&bytes, None);
+        parse_and_round_trip(&bytes, Some(Format::ALL[rng.below(8)]));
+        let with_gzip_header = [b"\x1f\x8b\x08\0".as_slice(), &bytes].concat();
+        parse_and_round_trip(&with_gzip_header, None);
     }
 }
 
 #[test]
-fn an_empty_file_is_an_empty_history_only_where_the_format_is_named() {
+fn an_empty_file_is_an_empty_history_only_with_an_explicit_format() {
     assert_eq!(formats::read(&b""[..], None).unwrap_err().line, 1);
     for format in Format::ALL {
-        let found = formats::read(&b""[..], Some(format));
+        let imported = formats::read(&b""[..], Some(format));
         // a table has a header
-        assert_eq!(found.is_err(), format == Format::Csv, "{format}");
+        assert_eq!(imported.is_err(), format == Format::Csv, "{format}");
     }
 }
 
@@ -203,7 +203,7 @@ const OPERATIONS: [&str; 31] = [
     "strange",
 ];
 
-impl Dice {
+impl Rng {
     /// A value that some model may expect, or none does.
     fn value(&mut self, depth: usize) -> Value {
         let extremes = [i64::MIN, -1, 0, 1, 2, i64::MAX];
@@ -217,9 +217,9 @@ impl Dice {
             6 => Value::map((0..self.below(3)).map(|_| (self.value(0), self.value(depth - 1))).collect::<Vec<_>>()),
             7 => Value::refused(self.value(depth - 1)),
             8 => {
-                let step = |dice: &mut Dice| {
-                    let f = ["r", "w", "append", "read", "write"][dice.below(5)];
-                    Value::list([Value::text(f), dice.value(0), dice.value(1)])
+                let step = |rng: &mut Rng| {
+                    let f = ["r", "w", "append", "read", "write"][rng.below(5)];
+                    Value::list([Value::text(f), rng.value(0), rng.value(1)])
                 };
                 Value::list((0..self.below(4)).map(|_| step(self)).collect::<Vec<_>>())
             }
@@ -229,19 +229,20 @@ impl Dice {
 
     /// Events of few processes, which mostly pair.
     fn history(&mut self) -> History {
-        let few: Vec<&str> = (0..=self.below(3)).map(|_| OPERATIONS[self.below(OPERATIONS.len())]).collect();
-        let mut open: [Option<(&str, Value, Value)>; 3] = [None, None, None];
-        let mut event = |dice: &mut Dice, index: usize| {
-            let process = dice.below(3);
-            let (kind, (f, key, value)) = if let Some((f, key, asked)) = open[process].take() {
-                let kind = [Kind::Ok, Kind::Ok, Kind::Ok, Kind::Fail, Kind::Info, Kind::Invoke][dice.below(6)];
-                let value = if dice.below(3) == 0 { asked } else { dice.value(3) };
+        let operation_names: Vec<&str> =
+            (0..=self.below(3)).map(|_| OPERATIONS[self.below(OPERATIONS.len())]).collect();
+        let mut in_flight: [Option<(&str, Value, Value)>; 3] = [None, None, None];
+        let mut event = |rng: &mut Rng, index: usize| {
+            let process = rng.below(3);
+            let (kind, (f, key, value)) = if let Some((f, key, request)) = in_flight[process].take() {
+                let kind = [Kind::Ok, Kind::Ok, Kind::Ok, Kind::Fail, Kind::Info, Kind::Invoke][rng.below(6)];
+                let value = if rng.below(3) == 0 { request } else { rng.value(3) };
                 (kind, (f, key, value))
             } else {
-                let key = if dice.below(2) == 0 { Value::Nil } else { dice.value(1) };
-                let asked = (few[dice.below(few.len())], key, dice.value(3));
-                open[process] = Some(asked.clone());
-                (Kind::Invoke, asked)
+                let key = if rng.below(2) == 0 { Value::Nil } else { rng.value(1) };
+                let request = (operation_names[rng.below(operation_names.len())], key, rng.value(3));
+                in_flight[process] = Some(request.clone());
+                (Kind::Invoke, request)
             };
             Event {
                 index: index as u64,
@@ -260,18 +261,18 @@ impl Dice {
 }
 
 #[test]
-fn no_history_makes_a_checker_panic_or_say_two_things() {
+fn checkers_are_deterministic_and_never_panic_on_random_histories() {
     let limits = linearizable::Limits { states: 2_000, bytes: 16 << 20, time: Duration::from_secs(10) };
     let options = Options { limits, ..Options::default() };
-    let mut dice = Dice(3);
+    let mut rng = Rng(3);
     let (mut valid, mut invalid) = (0, 0);
     for _ in 0..1500 {
-        let history = dice.history();
+        let history = rng.history();
         for model in judge::names() {
-            let judged = judge::judge(model, None, &history, options).expect("a known model");
-            assert_eq!(judge::judge(model, None, &history, options), Ok(judged.clone()), "{model}: {history:?}");
-            valid += u32::from(judged.verdict == netsplit_checker::Verdict::VALID);
-            invalid += u32::from(judged.verdict.is_invalid());
+            let result = judge::judge(model, None, &history, options).expect("a known model");
+            assert_eq!(judge::judge(model, None, &history, options), Ok(result.clone()), "{model}: {history:?}");
+            valid += u32::from(result.verdict == netsplit_checker::Verdict::VALID);
+            invalid += u32::from(result.verdict.is_invalid());
         }
     }
     // all refused would test nothing but the decoding

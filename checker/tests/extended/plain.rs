@@ -3,14 +3,15 @@
 
 use std::collections::BTreeSet;
 
-use netsplit_checker::formats::{self, Format, Limits, Unpacking};
+use netsplit_checker::Verdict;
+use netsplit_checker::formats::{self, DecompressionLimits, Format, Limits};
+use netsplit_checker::judge::{self, compact};
 use netsplit_checker::models::Options;
-use netsplit_checker::{Verdict, compact, judge};
 
 /// Numbers from a fixed start (`SplitMix64`, Steele et al. 2014).
-struct Dice(u64);
+struct Rng(u64);
 
-impl Dice {
+impl Rng {
     fn below(&mut self, bound: usize) -> usize {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mut z = self.0;
@@ -19,21 +20,21 @@ impl Dice {
         usize::try_from((z ^ (z >> 31)) % u64::try_from(bound.max(1)).expect("fits")).expect("fits")
     }
 
-    fn of<'w>(&mut self, words: &[&'w str]) -> &'w str {
-        words[self.below(words.len())]
+    fn choose<'w>(&mut self, choices: &[&'w str]) -> &'w str {
+        choices[self.below(choices.len())]
     }
 
     /// True once in so many times.
-    fn one_in(&mut self, times: usize) -> bool {
-        self.below(times) == 0
+    fn one_in(&mut self, denominator: usize) -> bool {
+        self.below(denominator) == 0
     }
 }
 
 /// The forms in which plain histories are written.
 #[derive(Clone, Copy, Debug)]
-struct Form(Format);
+struct Syntax(Format);
 
-impl Form {
+impl Syntax {
     fn name(self, name: &str) -> String {
         if self.0 == Format::Edn { format!(":{name}") } else { format!("\"{name}\"") }
     }
@@ -47,24 +48,24 @@ impl Form {
     }
 
     /// The fields of an event, with one more or one less now and then.
-    fn line(self, dice: &mut Dice, strange: usize, fields: &[(&str, String)]) -> String {
+    fn line(self, rng: &mut Rng, corrupt_one_in: usize, fields: &[(&str, String)]) -> String {
         let colon = if self.0 == Format::Edn { " " } else { ":" };
-        let mut all: Vec<String> =
+        let mut entries: Vec<String> =
             fields.iter().map(|(name, value)| format!("{}{colon}{value}", self.name(name))).collect();
-        if dice.one_in(strange) {
-            all.remove(dice.below(all.len()));
+        if rng.one_in(corrupt_one_in) {
+            entries.remove(rng.below(entries.len()));
         }
-        if dice.one_in(strange) {
-            all.push(format!("{}{colon}1", self.name(dice.of(&["index", "other", "key", "time", "node"]))));
+        if rng.one_in(corrupt_one_in) {
+            entries.push(format!("{}{colon}1", self.name(rng.choose(&["index", "other", "key", "time", "node"]))));
         }
-        format!("{{{}}}", all.join(dice.of(&[",", ", "])))
+        format!("{{{}}}", entries.join(rng.choose(&[",", ", "])))
     }
 }
 
 /// What is done to an object and how it may be answered.
-fn value(dice: &mut Dice, form: Form, strange: usize) -> String {
-    if dice.one_in(strange) {
-        let odd = [
+fn random_value(rng: &mut Rng, syntax: Syntax, corrupt_one_in: usize) -> String {
+    if rng.one_in(corrupt_one_in) {
+        let unusual_values = [
             "\"1\"",
             "1.0",
             "-0",
@@ -77,192 +78,205 @@ fn value(dice: &mut Dice, form: Form, strange: usize) -> String {
             "{}",
             "true",
         ];
-        return dice.of(&odd).to_owned();
+        return rng.choose(&unusual_values).to_owned();
     }
-    match dice.below(8) {
-        0 => form.nil().to_owned(),
-        1 => dice.of(&["\"x\"", "\"y\"", "-7", "4611686018427387904"]).to_owned(),
+    match rng.below(8) {
+        0 => syntax.nil().to_owned(),
+        1 => rng.choose(&["\"x\"", "\"y\"", "-7", "4611686018427387904"]).to_owned(),
         n => n.to_string(),
     }
 }
 
-/// Lines of a few clients, of which one event in `strange` is not as it should be.
-fn history(dice: &mut Dice, form: Form, strange: usize) -> String {
-    let set = dice.one_in(2);
-    let mut open: [Option<(&str, String, String)>; 3] = [None, None, None];
+/// Lines of a few clients, of which one event in `corrupt_one_in` is not as it should be.
+fn random_history(rng: &mut Rng, syntax: Syntax, corrupt_one_in: usize) -> String {
+    let is_set_workload = rng.one_in(2);
+    let mut in_flight: [Option<(&str, String, String)>; 3] = [None, None, None];
     let (mut time, mut lines) = (0, Vec::new());
-    for index in 0..dice.below(30) {
-        time += dice.below(9);
-        let process = dice.below(3);
-        let (kind, f, key, value) = if let Some((f, key, given)) = open[process].take() {
-            let kind = dice.of(&["ok", "ok", "ok", "ok", "fail", "info"]);
-            let seen = match (f, set) {
+    for index in 0..rng.below(30) {
+        time += rng.below(9);
+        let process = rng.below(3);
+        let (kind, f, key, value) = if let Some((f, key, argument)) = in_flight[process].take() {
+            let kind = rng.choose(&["ok", "ok", "ok", "ok", "fail", "info"]);
+            let response = match (f, is_set_workload) {
                 ("read", true) => {
-                    let shown: Vec<String> = (0..dice.below(6)).map(|_| value(dice, form, strange)).collect();
-                    form.list(&shown)
+                    let elements: Vec<String> =
+                        (0..rng.below(6)).map(|_| random_value(rng, syntax, corrupt_one_in)).collect();
+                    syntax.list(&elements)
                 }
-                ("read", false) => value(dice, form, strange),
-                _ if dice.one_in(strange) => value(dice, form, strange),
-                _ => given,
+                ("read", false) => random_value(rng, syntax, corrupt_one_in),
+                _ if rng.one_in(corrupt_one_in) => random_value(rng, syntax, corrupt_one_in),
+                _ => argument,
             };
-            (kind, f, key, seen)
+            (kind, f, key, response)
         } else {
-            let f = dice.of(if set { &["add", "add", "read"] } else { &["write", "write", "read", "cas"] });
-            let given = match f {
-                "read" => form.nil().to_owned(),
-                "cas" => form.list(&[value(dice, form, strange), value(dice, form, strange)]),
-                _ => value(dice, form, strange),
+            let f =
+                rng.choose(if is_set_workload { &["add", "add", "read"] } else { &["write", "write", "read", "cas"] });
+            let argument = match f {
+                "read" => syntax.nil().to_owned(),
+                "cas" => {
+                    syntax.list(&[random_value(rng, syntax, corrupt_one_in), random_value(rng, syntax, corrupt_one_in)])
+                }
+                _ => random_value(rng, syntax, corrupt_one_in),
             };
-            let key = if dice.one_in(2) { form.nil().to_owned() } else { "\"k\"".to_owned() };
-            open[process] = Some((f, key.clone(), given.clone()));
-            ("invoke", f, key, given)
+            let key = if rng.one_in(2) { syntax.nil().to_owned() } else { "\"k\"".to_owned() };
+            in_flight[process] = Some((f, key.clone(), argument.clone()));
+            ("invoke", f, key, argument)
         };
-        let process = if dice.one_in(strange) { "\"alice\"".to_owned() } else { process.to_string() };
-        let at = if dice.one_in(strange) { 0 } else { time };
-        let mut fields = vec![("index", index.to_string()), ("time", at.to_string()), ("process", process)];
-        fields.extend([("type", form.name(kind)), ("f", form.name(f)), ("key", key), ("value", value)]);
-        if kind == "info" || dice.one_in(9) {
+        let process = if rng.one_in(corrupt_one_in) { "\"alice\"".to_owned() } else { process.to_string() };
+        let timestamp = if rng.one_in(corrupt_one_in) { 0 } else { time };
+        let mut fields = vec![("index", index.to_string()), ("time", timestamp.to_string()), ("process", process)];
+        fields.extend([("type", syntax.name(kind)), ("f", syntax.name(f)), ("key", key), ("value", value)]);
+        if kind == "info" || rng.one_in(9) {
             fields.push(("error", "\"timeout\"".to_owned()));
         }
-        lines.push(form.line(dice, strange, &fields));
-        if dice.one_in(12) {
-            let nemesis = [("process", form.name("nemesis")), ("type", form.name("info")), ("f", form.name("cut"))];
-            let numbered = [("index", (index + 1).to_string()), ("time", time.to_string())];
-            lines.push(form.line(dice, strange, &[numbered.as_slice(), &nemesis].concat()));
+        lines.push(syntax.line(rng, corrupt_one_in, &fields));
+        if rng.one_in(12) {
+            let nemesis =
+                [("process", syntax.name("nemesis")), ("type", syntax.name("info")), ("f", syntax.name("cut"))];
+            let position_fields = [("index", (index + 1).to_string()), ("time", time.to_string())];
+            lines.push(syntax.line(rng, corrupt_one_in, &[position_fields.as_slice(), &nemesis].concat()));
         }
     }
     lines.join("\n")
 }
 
 #[test]
-fn a_plain_history_is_read_and_judged_as_any_other() {
+fn fast_path_matches_general_path_on_event_histories() {
     let limits = Limits { memory_bytes: u64::MAX, ..Limits::default() };
-    let (mut plain, mut judged, mut invalid) = (0, 0, 0);
+    let (mut accepted, mut checked, mut invalid) = (0, 0, 0);
     for seed in 0..9000 {
-        let mut dice = Dice(seed);
-        let form = Form([Format::Jsonl, Format::Ndjson, Format::Edn][dice.below(3)]);
-        let strange = [10_000, 100, 20][dice.below(3)];
-        let text = history(&mut dice, form, strange);
-        let Some(short) = formats::read_plain(text.as_bytes(), Some(form.0), limits, Unpacking::default()) else {
+        let mut rng = Rng(seed);
+        let syntax = Syntax([Format::Jsonl, Format::Ndjson, Format::Edn][rng.below(3)]);
+        let corrupt_one_in = [10_000, 100, 20][rng.below(3)];
+        let text = random_history(&mut rng, syntax, corrupt_one_in);
+        let Some(fast_parsed) =
+            formats::read_plain(text.as_bytes(), Some(syntax.0), limits, DecompressionLimits::default())
+        else {
             continue;
         };
-        let long = formats::read_within(text.as_bytes(), Some(form.0), limits);
-        let long = long.unwrap_or_else(|error| panic!("seed {seed}: {error}\n{text}"));
-        assert_eq!(short.history(), long.history, "seed {seed}\n{text}");
-        let lint = long.lint();
-        assert!(long.warnings.is_empty() && lint.errors.is_empty() && lint.warnings.is_empty(), "seed {seed}\n{text}");
-        plain += 1;
+        let imported = formats::read_with_limits(text.as_bytes(), Some(syntax.0), limits);
+        let imported = imported.unwrap_or_else(|error| panic!("seed {seed}: {error}\n{text}"));
+        assert_eq!(fast_parsed.history(), imported.history, "seed {seed}\n{text}");
+        let lint = imported.lint();
+        assert!(
+            imported.warnings.is_empty() && lint.errors.is_empty() && lint.warnings.is_empty(),
+            "seed {seed}\n{text}"
+        );
+        accepted += 1;
         for (model, init) in [("register", None), ("cas-register", Some("1")), ("set-full", None), ("set", None)] {
-            let Some(quick) = compact::judge(model, init, &short, Options::default()) else { continue };
-            let slow = judge::judge(model, init, &long.history, Options::default());
-            assert_eq!(Ok(&quick), slow.as_ref(), "seed {seed}: {model}\n{text}");
+            let Some(fast_result) = compact::judge(model, init, &fast_parsed, Options::default()) else { continue };
+            let general_result = judge::judge(model, init, &imported.history, Options::default());
+            assert_eq!(Ok(&fast_result), general_result.as_ref(), "seed {seed}: {model}\n{text}");
             if model.ends_with("register") {
-                let remarks = Vec::from_iter(compact::remark(model, init, &short));
-                assert_eq!(remarks, judge::remarks(model, init, &long.history), "seed {seed}: {model}\n{text}");
+                let remarks = Vec::from_iter(compact::assumption_warning(model, init, &fast_parsed));
+                assert_eq!(remarks, judge::remarks(model, init, &imported.history), "seed {seed}: {model}\n{text}");
             }
-            judged += 1;
-            invalid += u32::from(quick.verdict.is_invalid());
+            checked += 1;
+            invalid += u32::from(fast_result.verdict.is_invalid());
         }
     }
     // all of them strange would test nothing
     assert!(
-        plain > 1500 && judged > 2000 && invalid > 400,
-        "{plain} accepted by the fast reader, {judged} checked, {invalid} invalid"
+        accepted > 1500 && checked > 2000 && invalid > 400,
+        "{accepted} accepted by the fast reader, {checked} checked, {invalid} invalid"
     );
 }
 
-/// A table of whole operations, of which some end or begin at one time, and one cell in `strange` is not as it should be.
-fn table(dice: &mut Dice, strange: usize) -> String {
-    let with_clients = dice.one_in(2);
-    let start = dice.of(&["0", "1700000000000", "1700000000000000000", "5"]).parse::<u64>().expect("a number");
+/// A table of whole operations, of which some end or begin at one time, and one cell in `corrupt_one_in` is not as it
+/// should be.
+fn random_table(rng: &mut Rng, corrupt_one_in: usize) -> String {
+    let with_clients = rng.one_in(2);
+    let start = rng.choose(&["0", "1700000000000", "1700000000000000000", "5"]).parse::<u64>().expect("a number");
     let mut rows =
         vec![if with_clients { "start,end,client,op,key,value" } else { "Start,end,f,key,value" }.to_owned()];
     // a number and a word, which may mean something else
-    let names = ["", dice.of(&["k", "e", "a/b-"])];
-    let (mut busy, mut held, mut now) = ([start; 3], [0; 2], start);
-    for _ in 0..dice.below(12) {
-        let client = dice.below(3);
-        now = busy[client].max(now) + dice.below(3) as u64;
-        let begun = now;
-        let ended = begun + dice.below(7) as u64;
-        busy[client] = ended + u64::from(!dice.one_in(strange));
-        let odd = |dice: &mut Dice, cell: String| {
-            if dice.one_in(strange) {
-                dice.of(&["", "x", "1.5", "007", "99999999999999999", "\"1\"", "-3"]).to_owned()
+    let key_prefixes = ["", rng.choose(&["k", "e", "a/b-"])];
+    let (mut busy_until, mut current_values, mut now) = ([start; 3], [0; 2], start);
+    for _ in 0..rng.below(12) {
+        let client = rng.below(3);
+        now = busy_until[client].max(now) + rng.below(3) as u64;
+        let start_time = now;
+        let end_time = start_time + rng.below(7) as u64;
+        busy_until[client] = end_time + u64::from(!rng.one_in(corrupt_one_in));
+        let maybe_corrupt = |rng: &mut Rng, cell: String| {
+            if rng.one_in(corrupt_one_in) {
+                rng.choose(&["", "x", "1.5", "007", "99999999999999999", "\"1\"", "-3"]).to_owned()
             } else {
                 cell
             }
         };
-        let cells = [begun.to_string(), ended.to_string(), client.to_string()];
-        let [begun, ended, client] = cells.map(|cell| odd(dice, cell));
+        let cells = [start_time.to_string(), end_time.to_string(), client.to_string()];
+        let [start_time, end_time, client] = cells.map(|cell| maybe_corrupt(rng, cell));
         let client = if with_clients { format!("{client},") } else { String::new() };
-        let (f, key) = (dice.of(&["read", "write", "read"]), dice.below(2));
+        let (f, key) = (rng.choose(&["read", "write", "read"]), rng.below(2));
         if f == "write" {
-            held[key] = rows.len();
+            current_values[key] = rows.len();
         }
-        let value = if held[key] == 0 { String::new() } else { held[key].to_string() };
+        let value = if current_values[key] == 0 { String::new() } else { current_values[key].to_string() };
         rows.push(format!(
-            "{begun},{ended},{client}{f},{},{}",
-            odd(dice, format!("{}{key}", names[key])),
-            odd(dice, value)
+            "{start_time},{end_time},{client}{f},{},{}",
+            maybe_corrupt(rng, format!("{}{key}", key_prefixes[key])),
+            maybe_corrupt(rng, value)
         ));
     }
     rows.join("\n") + "\n"
 }
 
 #[test]
-fn a_plain_table_is_read_as_any_other() {
-    let (mut plain, mut valid) = (0, 0);
+fn fast_path_matches_general_path_on_tables() {
+    let (mut accepted, mut valid) = (0, 0);
     for seed in 0..9000 {
-        let mut dice = Dice(seed);
-        let strange = [10_000, 60][dice.below(2)];
-        let text = table(&mut dice, strange);
-        let short = formats::read_plain(text.as_bytes(), Some(Format::Csv), Limits::default(), Unpacking::default());
-        let Some(short) = short else { continue };
-        let long = formats::read(text.as_bytes(), Some(Format::Csv));
-        let long = long.unwrap_or_else(|error| panic!("seed {seed}: {error}\n{text}"));
-        assert_eq!(short.history(), long.history, "seed {seed}\n{text}");
-        let lint = long.lint();
+        let mut rng = Rng(seed);
+        let corrupt_one_in = [10_000, 60][rng.below(2)];
+        let text = random_table(&mut rng, corrupt_one_in);
+        let fast_parsed =
+            formats::read_plain(text.as_bytes(), Some(Format::Csv), Limits::default(), DecompressionLimits::default());
+        let Some(fast_parsed) = fast_parsed else { continue };
+        let imported = formats::read(text.as_bytes(), Some(Format::Csv));
+        let imported = imported.unwrap_or_else(|error| panic!("seed {seed}: {error}\n{text}"));
+        assert_eq!(fast_parsed.history(), imported.history, "seed {seed}\n{text}");
+        let lint = imported.lint();
         assert!(lint.errors.is_empty() && lint.warnings.is_empty(), "seed {seed}\n{text}");
-        plain += 1;
-        let quick = compact::judge("register", None, &short, Options::default());
-        if quick.is_some_and(|quick| !quick.verdict.is_invalid()) {
+        accepted += 1;
+        let fast_result = compact::judge("register", None, &fast_parsed, Options::default());
+        if fast_result.is_some_and(|fast_result| !fast_result.verdict.is_invalid()) {
             // only clocks that differ are remarked on, and these contradict every register
-            assert!(long.warnings.is_empty(), "seed {seed}: {:?}\n{text}", long.warnings);
+            assert!(imported.warnings.is_empty(), "seed {seed}: {:?}\n{text}", imported.warnings);
             valid += 1;
         }
     }
-    assert!(plain > 2000 && valid > 500, "{plain} accepted by the fast reader, {valid} valid");
+    assert!(accepted > 2000 && valid > 500, "{accepted} accepted by the fast reader, {valid} valid");
 }
 
 /// Transactions on four lists, of which some read what was there before, or their own appends too early or not at all.
-fn appends(dice: &mut Dice, strange: usize) -> String {
+fn random_append_history(rng: &mut Rng, corrupt_one_in: usize) -> String {
     let mut lists: [Vec<usize>; 4] = Default::default();
-    let (mut open, mut lines, mut fresh) = ([const { None::<(String, String)> }; 3], Vec::new(), 0);
-    for _ in 0..dice.below(24) {
-        let process = dice.below(3);
-        let (kind, value) = if let Some((_, answer)) = open[process].take() {
-            ("ok", answer)
+    let (mut in_flight, mut lines, mut last_element) = ([const { None::<(String, String)> }; 3], Vec::new(), 0);
+    for _ in 0..rng.below(24) {
+        let process = rng.below(3);
+        let (kind, value) = if let Some((_, response)) = in_flight[process].take() {
+            ("ok", response)
         } else {
-            let (mut asked, mut answered) = (Vec::new(), Vec::new());
-            for _ in 0..=dice.below(3) {
-                let key = dice.below(4);
-                if dice.one_in(2) {
-                    fresh += usize::from(!dice.one_in(strange));
-                    lists[key].push(fresh);
-                    asked.push(format!("[:append {key} {fresh}]"));
-                    answered.push(format!("[:append {key} {fresh}]"));
+            let (mut request_steps, mut response_steps) = (Vec::new(), Vec::new());
+            for _ in 0..=rng.below(3) {
+                let key = rng.below(4);
+                if rng.one_in(2) {
+                    last_element += usize::from(!rng.one_in(corrupt_one_in));
+                    lists[key].push(last_element);
+                    request_steps.push(format!("[:append {key} {last_element}]"));
+                    response_steps.push(format!("[:append {key} {last_element}]"));
                 } else {
-                    let back = if dice.one_in(strange) { dice.below(2) } else { 0 };
-                    let length = (lists[key].len() + usize::from(dice.one_in(strange))).saturating_sub(back);
-                    let next = fresh + 1;
-                    let shown = lists[key].iter().chain([&next]).take(length).map(ToString::to_string);
-                    asked.push(format!("[:r {key} nil]"));
-                    answered.push(format!("[:r {key} [{}]]", shown.collect::<Vec<_>>().join(" ")));
+                    let dropped_count = if rng.one_in(corrupt_one_in) { rng.below(2) } else { 0 };
+                    let length =
+                        (lists[key].len() + usize::from(rng.one_in(corrupt_one_in))).saturating_sub(dropped_count);
+                    let future_element = last_element + 1;
+                    let elements = lists[key].iter().chain([&future_element]).take(length).map(ToString::to_string);
+                    request_steps.push(format!("[:r {key} nil]"));
+                    response_steps.push(format!("[:r {key} [{}]]", elements.collect::<Vec<_>>().join(" ")));
                 }
             }
-            open[process] = Some((String::new(), answered.join(" ")));
-            ("invoke", asked.join(" "))
+            in_flight[process] = Some((String::new(), response_steps.join(" ")));
+            ("invoke", request_steps.join(" "))
         };
         lines.push(format!("{{:process {process}, :type :{kind}, :f :txn, :value [{value}]}}"));
     }
@@ -270,38 +284,51 @@ fn appends(dice: &mut Dice, strange: usize) -> String {
 }
 
 #[test]
-fn plain_transactions_are_called_serializable_only_where_they_are() {
-    let (mut plain, mut valid, mut broken) = (0, 0, 0);
+fn fast_path_never_accepts_a_non_serializable_history() {
+    let (mut accepted, mut valid, mut invalid) = (0, 0, 0);
     for seed in 0..9000 {
-        let mut dice = Dice(seed);
-        let strange = [10_000, 30, 6][dice.below(3)];
-        let text = appends(&mut dice, strange);
-        let short = formats::read_plain_appends(text.as_bytes(), None, Limits::default(), Unpacking::default());
-        let Some(short) = short else { continue };
-        plain += 1;
-        let size = short.size();
-        let lists = short.contradictory();
+        let mut rng = Rng(seed);
+        let corrupt_one_in = [10_000, 30, 6][rng.below(3)];
+        let text = random_append_history(&mut rng, corrupt_one_in);
+        let fast_parsed =
+            formats::read_plain_appends(text.as_bytes(), None, Limits::default(), DecompressionLimits::default());
+        let Some(fast_parsed) = fast_parsed else { continue };
+        accepted += 1;
+        let size = fast_parsed.size();
+        let lists = fast_parsed.anomalous_keys();
         let is_serializable = lists.as_ref().is_some_and(BTreeSet::is_empty);
-        let long = formats::read(text.as_bytes(), None).unwrap_or_else(|error| panic!("seed {seed}: {error}\n{text}"));
-        let judged = judge::judge("list-append", None, &long.history, Options::default()).expect("a known model");
+        let imported =
+            formats::read(text.as_bytes(), None).unwrap_or_else(|error| panic!("seed {seed}: {error}\n{text}"));
+        let full_result =
+            judge::judge("list-append", None, &imported.history, Options::default()).expect("a known model");
         if is_serializable {
-            assert_eq!(judged.verdict, Verdict::VALID, "seed {seed}\n{text}");
-            assert!(long.warnings.is_empty() && long.lint().errors.is_empty(), "seed {seed}\n{text}");
+            assert_eq!(full_result.verdict, Verdict::VALID, "seed {seed}\n{text}");
+            assert!(imported.warnings.is_empty() && imported.lint().errors.is_empty(), "seed {seed}\n{text}");
             assert!(size.operations > 0, "seed {seed}\n{text}");
             valid += 1;
         } else {
-            broken += u32::from(judged.verdict.is_invalid());
+            invalid += u32::from(full_result.verdict.is_invalid());
         }
         // what contradicts itself is found again in what touches the same lists
         let Some(lists) = lists.filter(|lists| !lists.is_empty()) else { continue };
-        let part =
-            formats::read_plain_appends_to(&lists, text.as_bytes(), None, Limits::default(), Unpacking::default());
-        let part = part.unwrap_or_else(|| panic!("seed {seed}\n{text}"));
-        let again = judge::judge("list-append", None, &part, Options::default()).expect("a known model");
-        for (level, verdict) in &judged.proven {
-            let word = |verdict: &Verdict| (verdict.is_invalid(), matches!(verdict, Verdict::Unknown(_)));
-            assert_eq!(word(&again.proven[level]), word(verdict), "seed {seed}, {level}\n{text}");
+        let subhistory = formats::read_plain_appends_to(
+            &lists,
+            text.as_bytes(),
+            None,
+            Limits::default(),
+            DecompressionLimits::default(),
+        );
+        let subhistory = subhistory.unwrap_or_else(|| panic!("seed {seed}\n{text}"));
+        let subhistory_result =
+            judge::judge("list-append", None, &subhistory, Options::default()).expect("a known model");
+        for (level, verdict) in &full_result.proven {
+            let verdict_kind = |verdict: &Verdict| (verdict.is_invalid(), matches!(verdict, Verdict::Unknown(_)));
+            assert_eq!(
+                verdict_kind(&subhistory_result.proven[level]),
+                verdict_kind(verdict),
+                "seed {seed}, {level}\n{text}"
+            );
         }
     }
-    assert!(valid > 1000 && broken > 300, "{plain} accepted by the fast reader, {valid} valid, {broken} invalid");
+    assert!(valid > 1000 && invalid > 300, "{accepted} accepted by the fast reader, {valid} valid, {invalid} invalid");
 }

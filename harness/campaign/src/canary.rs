@@ -4,7 +4,9 @@
 //! that detection has gone blind, in the nemesis, the client, the history or the checker, and one that shows more often says
 //! that a run is not what it was. Its seeds are the campaign's own, so that every night looks at others.
 
-use super::spec::{Cell, Draw, RunSize};
+use super::spec::{Cell, RunParams, RunSize};
+#[doc(hidden)]
+pub use crate::compat::in_canary::*;
 use crate::plan::case::Case;
 use crate::registry::Registry;
 use crate::statistics::binomial_interval;
@@ -13,19 +15,19 @@ use crate::statistics::binomial_interval;
 const ANOMALIES: [&str; 2] = ["above-upper-bound", "inexact-final-read"];
 
 /// In how many of its runs it shows: 300 of the seeds 0..30000.
-pub const SHARE: f64 = 0.0100;
+pub const EXPECTED_RATE: f64 = 0.0100;
 
 /// How often a right canary is allowed to be called wrong: once in ten thousand campaigns.
-const FALSE_ALARM: f64 = 1e-4;
+const FALSE_POSITIVE_RATE: f64 = 1e-4;
 
 /// How often it is run, unless somebody says otherwise: the fewest, in round numbers, of which none at all is outside the interval.
-pub const RUNS: u64 = 1000;
+pub const DEFAULT_RUNS: u64 = 1000;
 
 /// The canary's run of this seed: a node that sends again what may have been executed, so that a redirect counts twice if
 /// the node stood still at the wrong instant.
-pub fn draw(seed: u64) -> Draw {
+pub fn run_params(seed: u64) -> RunParams {
     let cell = Cell { system: "redis-resend".into(), workload: "counter".into(), nemesis: "pause".into() };
-    Draw {
+    RunParams {
         cell,
         size: RunSize { nodes: 3, clients: 2, length_ms: 1000, rate: 2, ..RunSize::default() },
         seed,
@@ -35,17 +37,17 @@ pub fn draw(seed: u64) -> Draw {
 
 /// The same, ready to be run: it is netsplit's own, whatever systems a user has.
 pub fn case(seed: u64) -> Case {
-    draw(seed).case(&Registry::builtin()).expect("the canary uses built-in names and valid sizes")
+    run_params(seed).case(&Registry::builtin()).expect("the canary uses built-in names and valid sizes")
 }
 
 /// Whether it shows by this anomaly.
-pub fn is_shown_by(anomaly: &str) -> bool {
+pub fn is_canary_anomaly(anomaly: &str) -> bool {
     ANOMALIES.contains(&anomaly)
 }
 
 /// The fewest and the most of so many runs in which it may show.
-pub fn interval(runs: u64) -> (u64, u64) {
-    binomial_interval(runs, SHARE, FALSE_ALARM)
+pub fn expected_range(runs: u64) -> (u64, u64) {
+    binomial_interval(runs, EXPECTED_RATE, FALSE_POSITIVE_RATE)
 }
 
 /// How the canary fared.
@@ -59,23 +61,23 @@ pub struct Canary {
 
 impl Canary {
     /// Whether it showed as often as it must.
-    pub fn is_alive(self) -> bool {
-        let (least, most) = interval(self.runs);
-        (least..=most).contains(&self.shown)
+    pub fn passed(self) -> bool {
+        let (min, max) = expected_range(self.runs);
+        (min..=max).contains(&self.shown)
     }
 
     /// Whether there were enough runs that a blind harness would be noticed.
-    pub fn tells_blindness(self) -> bool {
-        interval(self.runs).0 > 0
+    pub fn has_enough_runs(self) -> bool {
+        expected_range(self.runs).0 > 0
     }
 }
 
 /// `netsplit detected its own deliberate bug in 9 of 1000 runs (expected 1 to 24)`
 impl std::fmt::Display for Canary {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let (min, max) = interval(self.runs);
+        let (min, max) = expected_range(self.runs);
         write!(f, "netsplit detected its own deliberate bug in {} of {} runs", self.shown, self.runs)?;
-        let caveat = if self.tells_blindness() { "" } else { "; too few runs for a reliable self-check" };
+        let caveat = if self.has_enough_runs() { "" } else { "; too few runs for a reliable self-check" };
         write!(f, " (expected {min} to {max}{caveat})")
     }
 }
@@ -85,11 +87,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_harness_that_finds_nothing_is_noticed_and_so_is_one_that_finds_too_much() {
-        let of = |shown| Canary { runs: RUNS, shown };
-        assert!(of(0).tells_blindness() && !of(0).is_alive());
-        assert!(of(10).is_alive());
-        assert!(!of(30).is_alive());
-        assert!(!Canary { runs: 100, shown: 0 }.tells_blindness());
+    fn fails_on_too_few_or_too_many_detections() {
+        let canary_with = |detections| Canary { runs: DEFAULT_RUNS, shown: detections };
+        assert!(canary_with(0).has_enough_runs() && !canary_with(0).passed());
+        assert!(canary_with(10).passed());
+        assert!(!canary_with(30).passed());
+        assert!(!Canary { runs: 100, shown: 0 }.has_enough_runs());
     }
 }

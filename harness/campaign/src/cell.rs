@@ -5,14 +5,16 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::NotRun;
-use crate::again::Caller;
+use super::SweepError;
 use crate::cluster::ProgramCluster;
+#[doc(hidden)]
+pub use crate::compat::in_cell::*;
 use crate::deployment;
 use crate::pipeline::Trial;
 use crate::plan::case::Case;
 use crate::plan::{BadConfig, Config, LinkLatency};
 use crate::registry::Registry;
+use crate::rerun_command::Launcher;
 
 /// A system, a workload and a nemesis: what is run for every seed.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -55,19 +57,19 @@ pub struct RunSize {
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub beyond: bool,
     /// How long links take.
-    #[serde(default, skip_serializing_if = "LinkLatency::is_usual")]
+    #[serde(default, skip_serializing_if = "LinkLatency::is_default")]
     pub latency: LinkLatency,
 }
 
 impl Default for RunSize {
     fn default() -> RunSize {
-        RunSize::of_length(Config::default().time_limit)
+        RunSize::with_length(Config::default().time_limit)
     }
 }
 
 impl RunSize {
     /// That of a usual run, but with a main phase of this length.
-    pub fn of_length(length: Duration) -> RunSize {
+    pub fn with_length(length: Duration) -> RunSize {
         let Config { nodes, clients, rate, beyond, latency, .. } = Config::default();
         RunSize {
             nodes,
@@ -82,7 +84,7 @@ impl RunSize {
 
 /// One run: the same arguments give the same plan, everywhere.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Draw {
+pub struct RunParams {
     /// What is run.
     pub cell: Cell,
     /// How large.
@@ -94,19 +96,19 @@ pub struct Draw {
     pub cluster: Option<ProgramCluster>,
 }
 
-impl Draw {
+impl RunParams {
     /// Its case.
     pub fn case(&self, registry: &Registry) -> Result<Case, BadConfig> {
-        Case::draw(self.seed, &self.config(), &registry.of_runs(self.cluster.as_ref()))
+        Case::generate(self.seed, &self.config(), &registry.with_optional_cluster(self.cluster.as_ref()))
     }
 
     /// Runs and judges it.
-    pub fn trial(&self, registry: &Registry) -> Result<Trial, NotRun> {
-        Ok(Trial::of(self.case(registry)?)?)
+    pub fn run(&self, registry: &Registry) -> Result<Trial, SweepError> {
+        Ok(Trial::run(self.case(registry)?)?)
     }
 
     fn config(&self) -> Config {
-        let Draw { cell, size, .. } = self.clone();
+        let RunParams { cell, size, .. } = self.clone();
         Config {
             system: cell.system,
             workload: cell.workload,
@@ -128,12 +130,12 @@ impl Draw {
 
     /// The command that makes the runs of these seeds.
     pub fn command_for(&self, seeds: &str) -> String {
-        let Draw { cell, size, cluster, .. } = self;
+        let RunParams { cell, size, cluster, .. } = self;
         let length = humantime::format_duration(Duration::from_millis(size.length_ms)).to_string().replace(' ', "");
-        let latency = if size.latency.is_usual() { String::new() } else { format!(" --latency {}", size.latency) };
-        let words = format!(
+        let latency = if size.latency.is_default() { String::new() } else { format!(" --latency {}", size.latency) };
+        let args = format!(
             "run {} --workload {} --nemesis {} --nodes {} --clients {} --duration {length} --rate {}{}{latency}",
-            deployment::flags(cluster.as_ref(), &cell.system),
+            deployment::format_system_flags(cluster.as_ref(), &cell.system),
             cell.workload,
             cell.nemesis.replace(',', "+"),
             size.nodes,
@@ -141,6 +143,6 @@ impl Draw {
             size.rate,
             if size.beyond { " --unclaimed-faults" } else { "" },
         );
-        Caller::of(&cell.system).run(&words, seeds)
+        Launcher::for_system(&cell.system).run_command(&args, seeds)
     }
 }

@@ -6,17 +6,19 @@ use netsplit_runtime::system::System;
 use netsplit_workloads::Workload;
 
 use super::spec::Cell;
+#[doc(hidden)]
+pub use crate::compat::in_cells::*;
 use crate::plan::default_mix;
 use crate::registry::{Registry, Unknown};
 
 /// What a person chooses; empty is all.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Choice {
+pub struct ScenarioSelection {
     /// The systems; if left out all but the weakened ones.
     pub systems: Vec<String>,
     /// The workloads; if left out all that a system serves.
     pub workloads: Vec<String>,
-    /// The nemeses, each with its names joined by `+` or commas; if left out [`default_mix::of_campaign`].
+    /// The nemeses, each with its names joined by `+` or commas; if left out [`default_mix::campaign_nemeses`].
     pub nemeses: Vec<String>,
     /// Whether cells are kept in which a system claims nothing.
     pub beyond: bool,
@@ -24,46 +26,48 @@ pub struct Choice {
 
 /// What a choice comes to.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Chosen {
+pub struct SelectedScenarios {
     /// What is run.
     pub cells: Vec<Cell>,
     /// What is not, and why.
     pub left_out: Vec<String>,
 }
 
-impl Choice {
+impl ScenarioSelection {
     /// All that fit together; an `Err` names what is not registered.
-    pub fn cells(&self, registry: &Registry) -> Result<Chosen, Unknown> {
-        let systems = named(&self.systems, |name| registry.system(name))?;
-        let workloads = named(&self.workloads, |name| registry.workload(name))?;
-        let asked: Vec<String> =
+    pub fn cells(&self, registry: &Registry) -> Result<SelectedScenarios, Unknown> {
+        let systems = look_up_all(&self.systems, |name| registry.system(name))?;
+        let workloads = look_up_all(&self.workloads, |name| registry.workload(name))?;
+        let requested_nemeses: Vec<String> =
             self.nemeses.iter().map(|names| registry.normalize_nemeses(names)).collect::<Result<_, _>>()?;
-        let sound = |system: &&&System| !system.claims.iter().any(|claim| claim.weakened);
-        let systems = systems.unwrap_or_else(|| registry.systems().iter().filter(sound).copied().collect());
-        let mut chosen = Chosen::default();
+        let is_correct = |system: &&&System| !system.claims.iter().any(|claim| claim.weakened);
+        let systems = systems.unwrap_or_else(|| registry.systems().iter().filter(is_correct).copied().collect());
+        let mut scenarios = SelectedScenarios::default();
         for system in systems {
-            let is_asked = workloads.is_some();
-            let usual =
-                default_mix::of_campaign(system).into_iter().filter(|nemesis| claimed(system, nemesis, registry));
-            let nemeses = if asked.is_empty() { usual.collect() } else { asked.clone() };
+            let has_explicit_workloads = workloads.is_some();
+            let default_nemeses = default_mix::campaign_nemeses(system)
+                .into_iter()
+                .filter(|nemesis| has_claim(system, nemesis, registry));
+            let nemeses =
+                if requested_nemeses.is_empty() { default_nemeses.collect() } else { requested_nemeses.clone() };
             for workload in workloads.clone().unwrap_or_else(|| default_mix::workloads(registry, system)) {
-                match registry.served(workload, system) {
+                match registry.check_supported(workload, system) {
                     Ok(()) => nemeses.iter().for_each(|nemesis| {
-                        chosen.add(system, workload, nemesis, claimed(system, nemesis, registry) || self.beyond);
+                        scenarios.add(system, workload, nemesis, has_claim(system, nemesis, registry) || self.beyond);
                     }),
-                    Err(error) if is_asked => chosen.left_out.push(error.to_string()),
+                    Err(error) if has_explicit_workloads => scenarios.left_out.push(error.to_string()),
                     Err(_) => {}
                 }
             }
         }
-        Ok(chosen)
+        Ok(scenarios)
     }
 }
 
-impl Chosen {
-    fn add(&mut self, system: &System, workload: &Workload, nemesis: &str, is_kept: bool) {
+impl SelectedScenarios {
+    fn add(&mut self, system: &System, workload: &Workload, nemesis: &str, should_run: bool) {
         let cell = Cell { system: system.name.into(), workload: workload.name.into(), nemesis: nemesis.into() };
-        if is_kept {
+        if should_run {
             // What is named twice is run once: the same seeds would count twice.
             if !self.cells.contains(&cell) {
                 self.cells.push(cell);
@@ -78,19 +82,19 @@ impl Chosen {
 }
 
 /// Whether a system claims anything under a nemesis.
-fn claimed(system: &System, nemesis: &str, registry: &Registry) -> bool {
-    let named = registry.nemeses_named(nemesis).unwrap_or_default();
-    let families: BTreeSet<&str> = named.into_iter().flat_map(|one| one.families.iter().copied()).collect();
+fn has_claim(system: &System, nemesis: &str, registry: &Registry) -> bool {
+    let nemeses = registry.nemeses_named(nemesis).unwrap_or_default();
+    let families: BTreeSet<&str> = nemeses.into_iter().flat_map(|entry| entry.families.iter().copied()).collect();
     system.claim_under(&families.into_iter().collect::<Vec<_>>()).is_some()
 }
 
 /// Those of these names; `None` if none is named.
-fn named<T>(
+fn look_up_all<T>(
     names: &[String],
     find: impl Fn(&str) -> Result<&'static T, Unknown>,
 ) -> Result<Option<Vec<&'static T>>, Unknown> {
-    let found: Vec<&T> = names.iter().map(|name| find(name.trim())).collect::<Result<_, _>>()?;
-    Ok((!found.is_empty()).then_some(found))
+    let entries: Vec<&T> = names.iter().map(|name| find(name.trim())).collect::<Result<_, _>>()?;
+    Ok((!entries.is_empty()).then_some(entries))
 }
 
 #[cfg(test)]
@@ -102,47 +106,63 @@ mod tests {
     }
 
     #[test]
-    fn by_itself_every_system_that_keeps_its_claims_is_run_with_every_workload_that_it_serves() {
-        let chosen = Choice::default().cells(&Registry::builtin()).expect("the defaults are valid");
-        let of = |system: &str| chosen.cells.iter().filter(|cell| cell.system == system).count();
-        assert!(of("redis") > 2 && of("raft") > 2 && of("ping-pong") == 2, "{:?}", chosen.cells);
-        assert_eq!((of("redis-everysec"), chosen.left_out.len()), (0, 0));
+    fn defaults_to_all_correct_systems_and_their_workloads() {
+        let scenarios = ScenarioSelection::default().cells(&Registry::builtin()).expect("the defaults are valid");
+        let count_for = |system: &str| scenarios.cells.iter().filter(|cell| cell.system == system).count();
+        assert!(
+            count_for("redis") > 2 && count_for("raft") > 2 && count_for("ping-pong") == 2,
+            "{:?}",
+            scenarios.cells
+        );
+        assert_eq!((count_for("redis-everysec"), scenarios.left_out.len()), (0, 0));
         for system in ["redis", "raft"] {
-            let under = |nemesis: &str| {
-                chosen.cells.iter().filter(|cell| cell.system == system && cell.nemesis == nemesis).count()
+            let count_under = |nemesis: &str| {
+                scenarios.cells.iter().filter(|cell| cell.system == system && cell.nemesis == nemesis).count()
             };
-            let apart = if system == "raft" { "depose" } else { "partition,uneven-disks" };
-            assert_eq!(under("swarm"), under(apart), "{system} also runs under faults that swarm does not generate");
+            let extra_nemesis = if system == "raft" { "depose" } else { "partition,uneven-disks" };
+            assert_eq!(
+                count_under("swarm"),
+                count_under(extra_nemesis),
+                "{system} also runs under faults that swarm does not generate"
+            );
         }
-        assert!(chosen.cells.iter().all(|cell| cell.workload != "set-rmw"));
+        assert!(scenarios.cells.iter().all(|cell| cell.workload != "set-rmw"));
     }
 
     #[test]
-    fn what_does_not_fit_or_is_not_claimed_is_left_out_and_said() {
-        let choice = Choice {
+    fn skips_and_reports_unsupported_or_unclaimed_scenarios() {
+        let choice = ScenarioSelection {
             systems: list(&["quorum", "redis"]),
             workloads: list(&["register", "set"]),
             nemeses: list(&["crash+partition", "amnesia"]),
             beyond: false,
         };
-        let chosen = choice.cells(&Registry::builtin()).expect("the names are known");
-        let cells: Vec<String> = chosen.cells.iter().map(ToString::to_string).collect();
+        let scenarios = choice.cells(&Registry::builtin()).expect("the names are known");
+        let cells: Vec<String> = scenarios.cells.iter().map(ToString::to_string).collect();
         assert!(cells.contains(&"redis/register/crash,partition".to_owned()), "{cells:?}");
-        let description = chosen.left_out.join("\n");
+        let description = scenarios.left_out.join("\n");
         assert!(
             description.contains("redis/set/amnesia: `redis` makes no guarantee under these faults"),
             "{description}"
         );
         assert!(description.contains("workload `register` needs"), "{description}");
-        let beyond = Choice { beyond: true, ..choice }.cells(&Registry::builtin()).expect("the names are known");
-        assert!(beyond.cells.len() > chosen.cells.len());
+        let with_unclaimed =
+            ScenarioSelection { beyond: true, ..choice }.cells(&Registry::builtin()).expect("the names are known");
+        assert!(with_unclaimed.cells.len() > scenarios.cells.len());
     }
 
     #[test]
-    fn an_unknown_name_is_named() {
-        let wrong =
-            |choice: Choice| choice.cells(&Registry::builtin()).expect_err("the name is not registered").to_string();
-        assert!(wrong(Choice { systems: list(&["rafd"]), ..Choice::default() }).contains("did you mean `raft`"));
-        assert!(wrong(Choice { nemeses: list(&["crash+crsh"]), ..Choice::default() }).contains("`crash`"));
+    fn suggests_a_spelling_for_an_unknown_name() {
+        let error_for = |choice: ScenarioSelection| {
+            choice.cells(&Registry::builtin()).expect_err("the name is not registered").to_string()
+        };
+        assert!(
+            error_for(ScenarioSelection { systems: list(&["rafd"]), ..ScenarioSelection::default() })
+                .contains("did you mean `raft`")
+        );
+        assert!(
+            error_for(ScenarioSelection { nemeses: list(&["crash+crsh"]), ..ScenarioSelection::default() })
+                .contains("`crash`")
+        );
     }
 }

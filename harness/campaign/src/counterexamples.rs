@@ -4,23 +4,26 @@
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
+#[doc(hidden)]
+pub use crate::compat::in_counterexamples::*;
 use crate::judge::signature::Signature;
 use crate::pipeline::Trial;
-use crate::shrink::{Failed, Options, Shrunk, shrink};
+use crate::shrink::{Options, ShrinkError, Shrunk, shrink};
 
-/// Shrinks `trial`, which shows `signature`, asking about at most `most` candidates. One at a time: which candidates are
-/// asked about before the bound is reached would depend on the number of jobs otherwise. `stop` ends it early.
-pub fn smallest(
+/// Shrinks `trial`, which shows `signature`, asking about at most `max_candidates` candidates. One at a time: which
+/// candidates are asked about before the bound is reached would depend on the number of jobs otherwise. `should_stop`
+/// ends it early.
+pub fn shrink_bounded(
     trial: Trial,
     signature: &Signature,
-    most: usize,
-    stop: &(dyn Fn() -> bool + Sync),
-) -> Result<Shrunk, Failed> {
-    let asked = AtomicUsize::new(0);
+    max_candidates: usize,
+    should_stop: &(dyn Fn() -> bool + Sync),
+) -> Result<Shrunk, ShrinkError> {
+    let candidates_tried = AtomicUsize::new(0);
     let options = Options {
         jobs: 1,
         budget: Duration::MAX,
-        stop: &|| asked.fetch_add(1, Ordering::Relaxed) >= most || stop(),
+        stop: &|| candidates_tried.fetch_add(1, Ordering::Relaxed) >= max_candidates || should_stop(),
         progress: &|_, _| (),
     };
     shrink(trial, signature, &options)
@@ -35,23 +38,23 @@ mod tests {
     use crate::shrink::Size;
 
     #[test]
-    fn the_bound_on_candidates_gives_the_same_plan_every_time() {
+    fn shrinking_with_a_candidate_limit_is_deterministic() {
         let config = Config {
             system: "redis-stale-cache".into(),
             nemesis: "none".into(),
             time_limit: Duration::from_secs(2),
             ..Config::default()
         };
-        let case = || Case::draw(0, &config, &Registry::builtin()).expect("the names are known");
-        let of = |most| {
-            let trial = Trial::of(case()).expect("no Redis is needed");
+        let case = || Case::generate(0, &config, &Registry::builtin()).expect("the names are known");
+        let shrink_with_limit = |max_candidates| {
+            let trial = Trial::run(case()).expect("no Redis is needed");
             let signature = trial.signatures().into_iter().next().expect("seed 0 detects the bug");
-            smallest(trial, &signature, most, &|| false).expect("shrinking succeeds")
+            shrink_bounded(trial, &signature, max_candidates, &|| false).expect("shrinking succeeds")
         };
-        let (one, other) = (of(6), of(6));
-        assert_eq!(one.trial.case.plan, other.trial.case.plan);
-        assert!(!one.is_minimal && one.runs <= 6, "{} runs", one.runs);
-        let full = Size::of(&case());
-        assert!(Size::of(&one.trial.case).operations < full.operations);
+        let (first, second) = (shrink_with_limit(6), shrink_with_limit(6));
+        assert_eq!(first.trial.case.plan, second.trial.case.plan);
+        assert!(!first.is_minimal && first.runs <= 6, "{} runs", first.runs);
+        let original_size = Size::from_plan(&case());
+        assert!(Size::from_plan(&first.trial.case).operations < original_size.operations);
     }
 }

@@ -53,7 +53,7 @@ pub struct CampaignOptions {
     pub beyond: bool,
     /// Seeds to run for each scenario. For example, `0..50` runs seeds 0 through 49. An open-ended range such as `17..`
     /// requires --budget [default: 0..8]
-    #[arg(long, value_parser = seeds)]
+    #[arg(long, value_parser = parse_seeds)]
     #[serde(deserialize_with = "seeds_of")]
     pub seeds: Option<Seeds>,
     /// Wall-clock time limit for the whole campaign, such as `30m`. If any run fails, the last quarter of this time is
@@ -119,20 +119,20 @@ impl From<Range<u64>> for Seeds {
 
 impl CampaignOptions {
     /// A file; an `Err` says in which line it is none, and why.
-    pub fn read(text: &str) -> Result<CampaignOptions, String> {
+    pub fn parse(text: &str) -> Result<CampaignOptions, String> {
         toml::from_str(text).map_err(|error| toml_error(text, &error))
     }
 
     /// This, and where it says nothing, what `other` says.
     #[must_use]
     pub fn or(self, other: CampaignOptions) -> CampaignOptions {
-        let first = |own: Vec<String>, other| if own.is_empty() { other } else { own };
+        let non_empty_or = |preferred: Vec<String>, other| if preferred.is_empty() { other } else { preferred };
         CampaignOptions {
             name: self.name.or(other.name),
             cluster: self.cluster.or(other.cluster),
-            systems: first(self.systems, other.systems),
-            workloads: first(self.workloads, other.workloads),
-            nemeses: first(self.nemeses, other.nemeses),
+            systems: non_empty_or(self.systems, other.systems),
+            workloads: non_empty_or(self.workloads, other.workloads),
+            nemeses: non_empty_or(self.nemeses, other.nemeses),
             beyond: self.beyond || other.beyond,
             seeds: self.seeds.or(other.seeds),
             budget: self.budget.or(other.budget),
@@ -151,7 +151,7 @@ impl CampaignOptions {
 }
 
 /// `7`, `0..50` without its end, or `17..` without an end.
-fn seeds(text: &str) -> Result<Seeds, String> {
+fn parse_seeds(text: &str) -> Result<Seeds, String> {
     let Some(first) = text.trim().strip_suffix("..") else {
         return crate::plan::seeds::parse(text.trim()).map(Seeds::from);
     };
@@ -161,7 +161,7 @@ fn seeds(text: &str) -> Result<Seeds, String> {
 
 fn seeds_of<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Seeds>, D::Error> {
     let text = String::deserialize(deserializer)?;
-    seeds(&text).map(Some).map_err(serde::de::Error::custom)
+    parse_seeds(&text).map(Some).map_err(serde::de::Error::custom)
 }
 
 fn duration_of<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Duration>, D::Error> {
@@ -170,17 +170,17 @@ fn duration_of<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Dura
 }
 
 fn memory_of<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u64>, D::Error> {
-    within(u64::deserialize(deserializer)?, &MEMORY_MIB)
+    check_range(u64::deserialize(deserializer)?, &MEMORY_MIB)
 }
 
 fn canary_runs_of<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u64>, D::Error> {
-    within(u64::deserialize(deserializer)?, &CANARY_RUNS)
+    check_range(u64::deserialize(deserializer)?, &CANARY_RUNS)
 }
 
-fn within<E: serde::de::Error>(number: u64, range: &RangeInclusive<u64>) -> Result<Option<u64>, E> {
-    let (least, most) = (range.start(), range.end());
-    let refusal = || E::custom(format!("{number} is not in {least}..={most}"));
-    range.contains(&number).then_some(Some(number)).ok_or_else(refusal)
+fn check_range<E: serde::de::Error>(number: u64, range: &RangeInclusive<u64>) -> Result<Option<u64>, E> {
+    let (min, max) = (range.start(), range.end());
+    let range_error = || E::custom(format!("{number} is not in {min}..={max}"));
+    range.contains(&number).then_some(Some(number)).ok_or_else(range_error)
 }
 
 #[cfg(test)]
@@ -205,7 +205,7 @@ mod tests {
             let example = text.split("```").nth(1).and_then(|block| block.strip_prefix("toml"));
             let example = example.unwrap_or_else(|| panic!("`{key}` needs an example"));
             assert!(example.contains(&format!("\n{key} = ")), "the example does not set `{key}`");
-            CampaignOptions::read(example).unwrap_or_else(|error| panic!("the example of `{key}`: {error}"));
+            CampaignOptions::parse(example).unwrap_or_else(|error| panic!("the example of `{key}`: {error}"));
         }
         keys.sort_unstable();
         documented.sort_unstable();
@@ -220,7 +220,7 @@ mod tests {
             ..CampaignOptions::default()
         };
         for (config, duration) in [("config", "duration"), ("cluster", "time-limit")] {
-            let file = CampaignOptions::read(&format!("{config} = 'a.toml'\n{duration} = '3s'"));
+            let file = CampaignOptions::parse(&format!("{config} = 'a.toml'\n{duration} = '3s'"));
             assert_eq!(file.as_ref(), Ok(&expected));
             let command = CampaignOptions::augment_args(clap::Command::new("campaign"));
             let flags =
@@ -230,7 +230,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_says_what_flags_say_and_flags_go_before_it() {
+    fn flags_override_the_file() {
         let file: CampaignOptions = toml::from_str(
             "name = \"nightly\"\nsystems = [\"raft\"]\nnemeses = [\"partition,crash\"]\nseeds = \"5..9\"\nbudget = \"30m\"\n",
         )
@@ -243,8 +243,8 @@ mod tests {
     }
 
     #[test]
-    fn what_a_file_can_not_say_is_refused_by_line() {
-        for (wrong, word) in [
+    fn rejects_invalid_keys_and_values() {
+        for (invalid_toml, expected) in [
             ("sedes = \"1\"", "sedes"),
             ("seeds = \"9..5\"", "is empty"),
             ("budget = \"soon\"", "line 1"),
@@ -252,16 +252,16 @@ mod tests {
             ("memory = 0", "0 is not in 64..=1048576"),
             ("canary-runs = 0", "0 is not in 1..=10000000"),
         ] {
-            let error = toml::from_str::<CampaignOptions>(wrong).expect_err("the file is invalid").to_string();
-            assert!(error.contains(word), "{error}");
+            let error = toml::from_str::<CampaignOptions>(invalid_toml).expect_err("the file is invalid").to_string();
+            assert!(error.contains(expected), "{error}");
         }
-        assert_eq!(seeds("17.."), Ok(Seeds { first: 17, count: None }));
+        assert_eq!(parse_seeds("17.."), Ok(Seeds { first: 17, count: None }));
     }
 
     #[test]
     fn suggests_a_key_in_a_campaign_file() {
         for (key, expected) in [("sedes", "seeds"), ("nemesis", "nemeses"), ("run_timeout", "run-timeout")] {
-            let error = CampaignOptions::read(&format!("name = 'a'\n{key} = '1'")).expect_err("the key is unknown");
+            let error = CampaignOptions::parse(&format!("name = 'a'\n{key} = '1'")).expect_err("the key is unknown");
             assert!(error.starts_with(&format!("line 2: unknown key `{key}` (did you mean `{expected}`?)")), "{error}");
         }
     }

@@ -5,187 +5,207 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use super::clock::Clock;
-use super::findings::{self, Due, Finding};
-use super::folder::{self, RESULTS, RUNS, put};
-use super::outcome::{Gaps, Known, Outcome};
+use super::clock::BudgetClock;
+use super::findings::{self, Finding, PendingFinding};
+use super::folder::{self, JOURNAL_FILE, RESULTS_FILE, write_atomic};
+use super::outcome::{Gaps, KnownBugs, Outcome};
 use super::pool::Pool;
-use super::protocol::{Reply, Request, Shrink, Shrunk};
+use super::protocol::{Reply, Request, ShrinkRequest, ShrinkSummary};
 use super::run::Event;
-use super::since::Earlier;
+use super::since::EarlierCampaign;
 use super::spec::Spec;
-use super::worker::Lost;
+use super::worker::WorkerError;
 use super::{CampaignError, github, junit, summary};
-use crate::jobs::{Halted, Jobs};
+use crate::jobs::{Jobs, JobsError};
 use crate::untrusted;
 
 /// The file in a finding's folder that says what it is: with it the search needs not be done again.
-const FOUND: &str = "finding.json";
+const FINDING_FILE: &str = "finding.json";
 
 /// Finished runs, and what else is needed to say what they come to.
-pub(super) struct Finish<'a> {
+pub(super) struct Finalizer<'a> {
     pub(super) spec: &'a Spec,
     /// Where the runs are, and all files go.
-    pub(super) folder: &'a Path,
+    pub(super) dir: &'a Path,
     /// What was shrunk in one of these folders is taken from there.
-    pub(super) others: &'a [PathBuf],
+    pub(super) shard_dirs: &'a [PathBuf],
     pub(super) jobs: &'a Jobs<'a>,
-    pub(super) clock: &'a Clock,
+    pub(super) clock: &'a BudgetClock,
     /// The campaign that it is compared with; the last one in the same place, if none is named.
-    pub(super) since: Option<Earlier>,
+    pub(super) baseline: Option<EarlierCampaign>,
     /// Why there are no more runs, if the campaign was stopped.
     pub(super) interrupted: Option<String>,
 }
 
-impl Finish<'_> {
-    /// Gathers the findings, and writes everything that is a function of the runs. If it was stopped, what is known is written as well,
-    /// and an `Err` says so: only what has ended has [`RESULTS`].
+impl Finalizer<'_> {
+    /// Gathers the findings, and writes everything that is a function of the runs. If it was stopped, what is known is
+    /// written as well, and an `Err` says so: only what has ended has [`RESULTS_FILE`].
     pub(super) fn run(
         self,
-        known: Known,
+        summary_path: KnownBugs,
         mut gaps: Gaps,
-        watch: &mut dyn FnMut(Event<'_>),
+        on_event: &mut dyn FnMut(Event<'_>),
     ) -> Result<Outcome, CampaignError> {
-        let Finish { spec, folder, jobs, .. } = self;
-        let runs = folder.join(RUNS);
-        let (stop, given_up) = (|| (jobs.stop)() || self.clock.is_over(), AtomicBool::new(false));
-        let (clock, stopped, at_a_time) = (self.clock, jobs.stop, jobs.at_a_time);
+        let Finalizer { spec, dir, jobs, .. } = self;
+        let runs = dir.join(JOURNAL_FILE);
+        let (stop, abandoned) = (|| (jobs.stop)() || self.clock.is_expired(), AtomicBool::new(false));
+        let (clock, is_interrupted, parallelism) = (self.clock, jobs.stop, jobs.at_a_time);
         let pool = Pool::new(spec.limits, &stop);
-        let searches =
-            Searches { spec, folder, others: self.others, clock, at_a_time, pool, stopped, given_up: &given_up };
-        let mut all = findings::gather(&runs, |due| {
-            watch(Event::Shrinks(due.len()));
-            let found = jobs.all(due, |one| searches.one(one, due.len()));
-            match found {
-                Ok(found) => Ok(found),
-                Err(Halted::Failed(error)) => Err(error),
+        let searches = FindingShrinker {
+            spec,
+            dir,
+            shard_dirs: self.shard_dirs,
+            clock,
+            parallelism,
+            pool,
+            is_interrupted,
+            abandoned: &abandoned,
+        };
+        let mut all_findings = findings::gather(&runs, |pending| {
+            on_event(Event::Shrinks(pending.len()));
+            let batch_result = jobs.try_map(pending, |candidate| searches.load_or_shrink(candidate, pending.len()));
+            match batch_result {
+                Ok(batch_result) => Ok(batch_result),
+                Err(JobsError::Failed(error)) => Err(error),
                 // Nothing is searched now; what was found before the stop is there.
-                Err(Halted::Stopped { .. }) => due.iter().map(|one| searches.one(one, due.len())).collect(),
+                Err(JobsError::Stopped { .. }) => {
+                    pending.iter().map(|candidate| searches.load_or_shrink(candidate, pending.len())).collect()
+                }
             }
         })?;
-        let earlier = if spec.shard.is_part() { None } else { self.since.or_else(|| Earlier::find(folder, spec)) };
-        let since = earlier.as_ref().map(|earlier| {
-            earlier.compare(spec, folder, &mut all, |file, finding| {
-                watch(Event::TriesAgain(finding));
-                searches.pool.replay_for(file, &finding.signature, at_a_time)
+        let baseline = if spec.shard.is_partial() {
+            None
+        } else {
+            self.baseline.or_else(|| EarlierCampaign::find_latest(dir, spec))
+        };
+        let changes = baseline.as_ref().map(|baseline| {
+            baseline.compare(spec, dir, &mut all_findings, |file, finding| {
+                on_event(Event::TriesAgain(finding));
+                searches.pool.replay_for(file, &finding.signature, parallelism)
             })
         });
-        let since = since.transpose()?;
-        let unshrunk = || "interrupted while shrinking; all runs are complete".to_owned();
-        let interrupted = self.interrupted.clone().or_else(|| given_up.load(Ordering::Relaxed).then(unshrunk));
+        let changes = changes.transpose()?;
+        let shrink_interrupted_message = || "interrupted while shrinking; all runs are complete".to_owned();
+        let interrupted =
+            self.interrupted.clone().or_else(|| abandoned.load(Ordering::Relaxed).then(shrink_interrupted_message));
         gaps.cut_short.extend(interrupted.clone());
-        let mut outcome = Outcome::of(spec, &runs, all, known, gaps)?;
-        if !spec.shard.is_part() {
-            outcome.remember(since, earlier.as_ref());
+        let mut outcome = Outcome::from_journal(spec, &runs, all_findings, summary_path, gaps)?;
+        if !spec.shard.is_partial() {
+            outcome.record_history(changes, baseline.as_ref());
         }
-        let issues = folder.join("issues");
+        let issues = dir.join("issues");
         for (issue, number) in github::issues(&outcome, usize::MAX).iter().zip(1..) {
-            folder::make(&issues)?;
-            put(&issues, &format!("{number:03}.md"), &format!("# {}\n\n{}", issue.title, issue.body))?;
+            folder::create(&issues)?;
+            write_atomic(&issues, &format!("{number:03}.md"), &format!("# {}\n\n{}", issue.title, issue.body))?;
         }
-        put(folder, "junit.xml", &junit::xml(&outcome))?;
-        put(folder, SUMMARY, &summary::markdown(&outcome))?;
-        if let Some(why) = interrupted {
-            let known = folder.join(SUMMARY);
-            let what = format!("{why}; partial results are in {}; add --resume to continue", known.display());
-            return Err(CampaignError::Stopped(what));
+        write_atomic(dir, "junit.xml", &junit::xml(&outcome))?;
+        write_atomic(dir, SUMMARY_FILE, &summary::markdown(&outcome))?;
+        if let Some(reason) = interrupted {
+            let summary_path = dir.join(SUMMARY_FILE);
+            let message =
+                format!("{reason}; partial results are in {}; add --resume to continue", summary_path.display());
+            return Err(CampaignError::Stopped(message));
         }
-        put(folder, RESULTS, &outcome.json())?;
+        write_atomic(dir, RESULTS_FILE, &outcome.to_json())?;
         Ok(outcome)
     }
 }
 
 /// The summary for people.
-pub(super) const SUMMARY: &str = "summary.md";
+pub(super) const SUMMARY_FILE: &str = "summary.md";
 
 /// The searches for the smallest run of each finding.
-struct Searches<'a> {
+struct FindingShrinker<'a> {
     spec: &'a Spec,
-    folder: &'a Path,
-    others: &'a [PathBuf],
-    clock: &'a Clock,
-    at_a_time: usize,
+    dir: &'a Path,
+    shard_dirs: &'a [PathBuf],
+    clock: &'a BudgetClock,
+    parallelism: usize,
     pool: Pool<'a>,
-    stopped: &'a (dyn Fn() -> bool + Sync),
+    is_interrupted: &'a (dyn Fn() -> bool + Sync),
     /// Whether one was given up since the campaign was stopped.
-    given_up: &'a AtomicBool,
+    abandoned: &'a AtomicBool,
 }
 
-impl Searches<'_> {
+impl FindingShrinker<'_> {
     /// One of so many.
-    fn one(&self, due: &Due, searches: usize) -> Result<Finding, CampaignError> {
-        let name = due.folder();
-        let own = self.folder.join("findings").join(&name);
-        let known = self.others.iter().map(|other| other.join("findings").join(&name));
-        let known = known.into_iter().find(|other| other.join(FOUND).exists());
-        if let (Some(other), false) = (known, own.join(FOUND).exists()) {
-            folder::copy(&other, &own)?;
+    fn load_or_shrink(&self, pending: &PendingFinding, batch_size: usize) -> Result<Finding, CampaignError> {
+        let name = pending.dir_name();
+        let finding_dir = self.dir.join("findings").join(&name);
+        let existing_dir = self.shard_dirs.iter().map(|shard_dir| shard_dir.join("findings").join(&name));
+        let existing_dir = existing_dir.into_iter().find(|shard_dir| shard_dir.join(FINDING_FILE).exists());
+        if let (Some(shard_dir), false) = (existing_dir, finding_dir.join(FINDING_FILE).exists()) {
+            folder::copy_files(&shard_dir, &finding_dir)?;
         }
-        if own.join(FOUND).exists() {
-            return searched_before(&own.join(FOUND), due);
+        if finding_dir.join(FINDING_FILE).exists() {
+            return load_saved_finding(&finding_dir.join(FINDING_FILE), pending);
         }
-        let finding = self.searched(due, &own, &name, searches);
+        let finding = self.shrink(pending, &finding_dir, &name, batch_size);
         if finding.folder.is_some() {
-            put(&own, FOUND, &untrusted::pretty_json(&finding))?;
+            write_atomic(&finding_dir, FINDING_FILE, &untrusted::pretty_json(&finding))?;
         }
         Ok(finding)
     }
 
     /// The smallest run, else the run itself, else only that it was seen.
-    fn searched(&self, due: &Due, folder: &Path, name: &str, searches: usize) -> Finding {
-        let found = |shrunk: Option<Shrunk>, not_shrunk, has_folder: bool| Finding {
-            signature: due.signature.clone(),
-            families: shrunk.as_ref().map_or_else(|| due.families.clone(), |shrunk| shrunk.families.clone()),
+    fn shrink(&self, pending: &PendingFinding, dir: &Path, name: &str, batch_size: usize) -> Finding {
+        let make_finding = |shrunk: Option<ShrinkSummary>, not_shrunk, has_dir: bool| Finding {
+            signature: pending.signature.clone(),
+            families: shrunk.as_ref().map_or_else(|| pending.families.clone(), |shrunk| shrunk.families.clone()),
             runs: 0,
-            first: due.first.clone(),
+            first: pending.first.clone(),
             shown_by: BTreeMap::new(),
             shrunk,
             not_shrunk,
-            folder: has_folder.then(|| format!("findings/{name}")),
+            folder: has_dir.then(|| format!("findings/{name}")),
         };
-        if !due.is_shrunk {
-            return found(None, Some("the campaign reached its limit on findings to shrink".into()), false);
+        if !pending.is_shrunk {
+            return make_finding(None, Some("the campaign reached its limit on findings to shrink".into()), false);
         }
-        let time = self.clock.of_search(searches, self.at_a_time);
-        let most = if time.is_some_and(|time| time.is_zero()) { 0 } else { self.spec.candidates };
-        let ask = |most| {
-            let request = Request::Shrink(Shrink {
-                draw: self.spec.draw(&due.first.cell, due.first.seed),
-                without_faults: due.families.is_empty(),
-                signature: due.signature.clone(),
-                most,
-                most_ms: time.map(|time| u64::try_from(time.as_millis()).unwrap_or(u64::MAX)),
-                folder: folder.to_owned(),
+        let time_limit = self.clock.time_per_search(batch_size, self.parallelism);
+        let max_candidates =
+            if time_limit.is_some_and(|time_limit| time_limit.is_zero()) { 0 } else { self.spec.candidates };
+        let request_shrink = |max_candidates| {
+            let request = Request::Shrink(ShrinkRequest {
+                draw: self.spec.run_params(&pending.first.cell, pending.first.seed),
+                without_faults: pending.families.is_empty(),
+                signature: pending.signature.clone(),
+                most: max_candidates,
+                most_ms: time_limit.map(|time_limit| u64::try_from(time_limit.as_millis()).unwrap_or(u64::MAX)),
+                folder: dir.to_owned(),
                 name: Path::new("findings").join(name),
             });
-            match self.pool.ask(&request, false) {
+            match self.pool.send(&request, false) {
                 Ok(Reply::Shrunk(shrunk)) => Ok(shrunk),
-                Ok(Reply::Failed(why)) => Err(why),
+                Ok(Reply::Failed(reason)) => Err(reason),
                 Ok(other) => Err(format!("unexpected response from a worker process: {other:?}")),
                 Err(lost) => {
-                    let is_given_up = lost == Lost::Stopped && (self.stopped)();
-                    self.given_up.fetch_or(is_given_up, Ordering::Relaxed);
+                    let was_interrupted = lost == WorkerError::Stopped && (self.is_interrupted)();
+                    self.abandoned.fetch_or(was_interrupted, Ordering::Relaxed);
                     Err(lost.to_string())
                 }
             }
         };
-        let why = match ask(most) {
-            Ok(shrunk) => return found(Some(shrunk), None, true),
-            Err(why) => format!("shrinking failed: {why}"),
+        let reason = match request_shrink(max_candidates) {
+            Ok(shrunk) => return make_finding(Some(shrunk), None, true),
+            Err(reason) => format!("shrinking failed: {reason}"),
         };
-        match ask(0) {
-            Ok(whole) => found(Some(whole), Some(why), true),
-            Err(_) => found(None, Some(why), false),
+        match request_shrink(0) {
+            Ok(original_run) => make_finding(Some(original_run), Some(reason), true),
+            Err(_) => make_finding(None, Some(reason), false),
         }
     }
 }
 
 /// What an earlier search left in the file at `path`.
-fn searched_before(path: &Path, due: &Due) -> Result<Finding, CampaignError> {
-    let named = |why: &dyn std::fmt::Display| {
-        CampaignError::Unusable(format!("{}: {why}; delete its directory to shrink the finding again", path.display()))
+fn load_saved_finding(path: &Path, pending: &PendingFinding) -> Result<Finding, CampaignError> {
+    let file_error = |reason: &dyn std::fmt::Display| {
+        CampaignError::Unusable(format!(
+            "{}: {reason}; delete its directory to shrink the finding again",
+            path.display()
+        ))
     };
-    let found: Finding = untrusted::json(path).map_err(|error| named(&error))?;
-    let is_it = found.signature == due.signature && found.first == due.first;
-    if is_it { Ok(found) } else { Err(named(&"the file describes a different finding")) }
+    let finding: Finding = untrusted::read_json(path).map_err(|error| file_error(&error))?;
+    let is_match = finding.signature == pending.signature && finding.first == pending.first;
+    if is_match { Ok(finding) } else { Err(file_error(&"the file describes a different finding")) }
 }

@@ -5,38 +5,40 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use super::journal::Journal;
-use super::spec::{MARK, Spec};
-use super::{CampaignError, earlier};
+use super::spec::{FILE_TYPE, Spec};
+use super::{CampaignError, archives};
 use crate::capsule;
+#[doc(hidden)]
+pub use crate::compat::in_folder::*;
 use crate::report::count;
 use crate::untrusted;
 
 /// What was chosen, and is the campaign.
-pub(super) const CAMPAIGN: &str = "campaign.json";
+pub(super) const SPEC_FILE: &str = "campaign.json";
 
 /// The finished runs, one a line.
-pub(super) const RUNS: &str = "runs.jsonl";
+pub(super) const JOURNAL_FILE: &str = "runs.jsonl";
 
 /// What it came to. It is written last.
-pub(super) const RESULTS: &str = "results.json";
+pub(super) const RESULTS_FILE: &str = "results.json";
 
 /// Its other files and folders.
-pub(super) const OTHERS: [&str; 5] = ["findings", "issues", "junit.xml", "summary.md", RUNS];
+pub(super) const OTHER_ENTRIES: [&str; 5] = ["findings", "issues", "junit.xml", "summary.md", JOURNAL_FILE];
 
 /// The finished runs of a campaign, ready for more.
-pub(super) struct Begun {
+pub(super) struct OpenJournal {
     /// Where more are written.
     pub(super) journal: Journal,
     /// How many there are.
-    pub(super) done: u64,
+    pub(super) completed_runs: u64,
     /// The first number that may be missing.
-    pub(super) next: u64,
+    pub(super) next_run: u64,
 }
 
 /// Where the campaign goes unless a person says otherwise.
-pub fn usual(spec: &Spec) -> PathBuf {
-    let shard = if spec.shard.is_part() {
-        format!("-shard-{}-of-{}", spec.shard.part(), spec.shard.of())
+pub fn default_dir(spec: &Spec) -> PathBuf {
+    let shard = if spec.shard.is_partial() {
+        format!("-shard-{}-of-{}", spec.shard.index(), spec.shard.count())
     } else {
         String::new()
     };
@@ -44,81 +46,81 @@ pub fn usual(spec: &Spec) -> PathBuf {
 }
 
 /// A new campaign in a folder, from which one that has ended is set aside.
-pub(super) fn begin(folder: &Path, spec: &Spec) -> Result<Begun, CampaignError> {
-    let has_ended = folder.join(RESULTS).exists() || earlier::half_moved(folder).is_some();
-    if folder.join(CAMPAIGN).exists() && !has_ended {
+pub(super) fn begin(dir: &Path, spec: &Spec) -> Result<OpenJournal, CampaignError> {
+    let has_ended = dir.join(RESULTS_FILE).exists() || archives::incomplete_archive(dir).is_some();
+    if dir.join(SPEC_FILE).exists() && !has_ended {
         return Err(CampaignError::Unusable(format!(
             "{} contains an unfinished campaign; add --resume to continue it, delete the directory, or choose a different --out",
-            folder.display()
+            dir.display()
         )));
     }
-    earlier::set_aside(folder)?;
-    put(folder, CAMPAIGN, &json(spec))?;
-    let journal = Journal::create(&folder.join(RUNS))?;
-    Ok(Begun { journal, done: 0, next: 0 })
+    archives::archive(dir)?;
+    write_atomic(dir, SPEC_FILE, &spec_json(spec))?;
+    let journal = Journal::create(&dir.join(JOURNAL_FILE))?;
+    Ok(OpenJournal { journal, completed_runs: 0, next_run: 0 })
 }
 
 /// Goes on with what an interrupt left; where nothing was begun, it begins.
-pub(super) fn resume(folder: &Path, spec: &Spec) -> Result<Begun, CampaignError> {
-    if !folder.join(CAMPAIGN).exists() || earlier::half_moved(folder).is_some() {
-        return begin(folder, spec);
+pub(super) fn resume(dir: &Path, spec: &Spec) -> Result<OpenJournal, CampaignError> {
+    if !dir.join(SPEC_FILE).exists() || archives::incomplete_archive(dir).is_some() {
+        return begin(dir, spec);
     }
-    let stored = read(folder)?;
-    if !stored.is_same_as(spec) {
+    let saved_spec = read_spec(dir)?;
+    if !saved_spec.is_same_as(spec) {
         return Err(CampaignError::Unusable(format!(
             "{} contains a different campaign ({}, seeds {}); --resume requires the same options as the original command",
-            folder.display(),
-            count(stored.cells.len(), "scenario"),
-            stored.seeds_in_words()
+            dir.display(),
+            count(saved_spec.cells.len(), "scenario"),
+            saved_spec.format_seeds()
         )));
     }
-    if !folder.join(RUNS).exists() {
-        let journal = Journal::create(&folder.join(RUNS))?;
-        return Ok(Begun { journal, done: 0, next: 0 });
+    if !dir.join(JOURNAL_FILE).exists() {
+        let journal = Journal::create(&dir.join(JOURNAL_FILE))?;
+        return Ok(OpenJournal { journal, completed_runs: 0, next_run: 0 });
     }
-    let resumed = Journal::resume(&folder.join(RUNS), spec);
-    let (journal, done, next) = resumed.map_err(|error| CampaignError::Unusable(error.to_string()))?;
-    Ok(Begun { journal, done, next })
+    let resume_result = Journal::resume(&dir.join(JOURNAL_FILE), spec);
+    let (journal, done, next) = resume_result.map_err(|error| CampaignError::Unusable(error.to_string()))?;
+    Ok(OpenJournal { journal, completed_runs: done, next_run: next })
 }
 
 /// The campaign in a folder; an `Err` if there is none that goes on here.
-pub(super) fn read(folder: &Path) -> Result<Spec, CampaignError> {
-    let path = folder.join(CAMPAIGN);
-    let named = |what: &dyn std::fmt::Display| CampaignError::Unusable(format!("{}: {what}", path.display()));
-    let spec: Spec = untrusted::json(&path).map_err(|error| match error.kind() {
-        ErrorKind::NotFound => named(&"file not found; pass an output directory of `netsplit campaign`"),
-        _ => named(&error),
+pub(super) fn read_spec(dir: &Path) -> Result<Spec, CampaignError> {
+    let path = dir.join(SPEC_FILE);
+    let file_error = |reason: &dyn std::fmt::Display| CampaignError::Unusable(format!("{}: {reason}", path.display()));
+    let spec: Spec = untrusted::read_json(&path).map_err(|error| match error.kind() {
+        ErrorKind::NotFound => file_error(&"file not found; pass an output directory of `netsplit campaign`"),
+        _ => file_error(&error),
     })?;
-    if spec.what != MARK || spec.cells.is_empty() {
-        return Err(named(&"not a netsplit campaign"));
+    if spec.what != FILE_TYPE || spec.cells.is_empty() {
+        return Err(file_error(&"not a netsplit campaign"));
     }
-    if !spec.goes_on_here() {
-        let (began, here) = (spec.netsplit.escape_debug(), env!("CARGO_PKG_VERSION"));
-        return Err(named(&format_args!(
-            "netsplit {began} started this campaign, and version {here} may generate different runs; use version {began}"
+    if !spec.is_version_compatible() {
+        let (saved_version, current_version) = (spec.netsplit.escape_debug(), env!("CARGO_PKG_VERSION"));
+        return Err(file_error(&format_args!(
+            "netsplit {saved_version} started this campaign, and version {current_version} may generate different runs; use version {saved_version}"
         )));
     }
     Ok(spec)
 }
 
-pub(super) fn make(folder: &Path) -> Result<(), CampaignError> {
-    capsule::make_folder(folder).map_err(CampaignError::Unusable)
+pub(super) fn create(dir: &Path) -> Result<(), CampaignError> {
+    capsule::create_output_dir(dir).map_err(CampaignError::Unusable)
 }
 
 /// Writes a file, whole or not at all.
-pub(super) fn put(folder: &Path, name: &str, text: &str) -> Result<(), CampaignError> {
-    let path = folder.join(name);
-    capsule::write_whole(&path, text).map_err(|error| CampaignError::Files(path, error))
+pub(super) fn write_atomic(dir: &Path, name: &str, text: &str) -> Result<(), CampaignError> {
+    let path = dir.join(name);
+    capsule::write_atomically(&path, text).map_err(|error| CampaignError::Files(path, error))
 }
 
-/// The text of [`CAMPAIGN`].
-pub(super) fn json(spec: &Spec) -> String {
+/// The text of [`SPEC_FILE`].
+pub(super) fn spec_json(spec: &Spec) -> String {
     serde_json::to_string_pretty(spec).expect("a campaign has a JSON form") + "\n"
 }
 
 /// Copies the files in a folder.
-pub(super) fn copy(from: &Path, to: &Path) -> Result<(), CampaignError> {
-    let copied = fs::create_dir_all(to).and_then(|()| {
+pub(super) fn copy_files(from: &Path, to: &Path) -> Result<(), CampaignError> {
+    let result = fs::create_dir_all(to).and_then(|()| {
         for entry in fs::read_dir(from)? {
             let entry = entry?;
             // A link may lead to what is none of the campaign's.
@@ -128,5 +130,5 @@ pub(super) fn copy(from: &Path, to: &Path) -> Result<(), CampaignError> {
         }
         Ok(())
     });
-    copied.map_err(|error| CampaignError::Files(to.into(), error))
+    result.map_err(|error| CampaignError::Files(to.into(), error))
 }

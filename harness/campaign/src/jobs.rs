@@ -1,5 +1,7 @@
 //! Doing many pieces of work, several at a time, with results in the order of the pieces.
 
+#[doc(hidden)]
+pub use crate::compat::in_jobs::*;
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -19,14 +21,14 @@ pub struct Jobs<'a> {
 impl Jobs<'static> {
     /// As many at a time as there are cores, to the end, and nobody is told how far it is.
     pub fn quiet() -> Jobs<'static> {
-        let at_a_time = std::thread::available_parallelism().map_or(1, usize::from);
-        Jobs { at_a_time, stop: &|| false, progress: &|_, _| () }
+        let core_count = std::thread::available_parallelism().map_or(1, usize::from);
+        Jobs { at_a_time: core_count, stop: &|| false, progress: &|_, _| () }
     }
 }
 
 /// Why not all pieces are done.
 #[derive(Debug, thiserror::Error)]
-pub enum Halted<E> {
+pub enum JobsError<E> {
     /// It was stopped.
     #[error("stopped after {done} of {all}")]
     Stopped {
@@ -42,40 +44,42 @@ pub enum Halted<E> {
 
 impl Jobs<'_> {
     /// What `work` makes of every item, in their order; the first that fails ends it.
-    pub fn all<I: Sync, T: Send, E: Send>(
+    pub fn try_map<I: Sync, T: Send, E: Send>(
         &self,
         items: &[I],
         work: impl Fn(&I) -> Result<T, E> + Sync,
-    ) -> Result<Vec<T>, Halted<E>> {
-        let all = items.len() as u64;
+    ) -> Result<Vec<T>, JobsError<E>> {
+        let total = items.len() as u64;
         let item = |number: u64| &items[usize::try_from(number).expect("the number is an index into the items")];
         let (mut results, mut failure) = (Vec::with_capacity(items.len()), None);
-        self.in_order(
-            0..all,
+        self.for_each_ordered(
+            0..total,
             |number| work(item(number)),
-            |_, ended| {
-                match ended {
+            |_, outcome| {
+                match outcome {
                     Ok(result) => results.push(result),
                     Err(error) => failure = failure.take().or(Some(error)),
                 }
-                (self.progress)(results.len() as u64, all);
+                (self.progress)(results.len() as u64, total);
                 failure.is_none()
             },
         );
         match failure {
-            Some(error) => Err(Halted::Failed(error)),
-            None if (results.len() as u64) < all => Err(Halted::Stopped { done: results.len() as u64, all }),
+            Some(error) => Err(JobsError::Failed(error)),
+            None if (results.len() as u64) < total => {
+                Err(JobsError::Stopped { done: results.len() as u64, all: total })
+            }
             None => Ok(results),
         }
     }
 
-    /// Does `work` for every number, and hands the results to `take` in their order. `take` says whether to go on; after a no
-    /// no more are begun, and what is under way is still taken.
-    pub fn in_order<T: Send>(
+    /// Does `work` for every number, and hands the results to `on_result` in their order. `on_result` says whether to
+    /// go on; after a no no more are begun, and what is under way is still taken.
+    pub fn for_each_ordered<T: Send>(
         &self,
         numbers: Range<u64>,
         work: impl Fn(u64) -> T + Sync,
-        mut take: impl FnMut(u64, T) -> bool,
+        mut on_result: impl FnMut(u64, T) -> bool,
     ) {
         let (next, stopped) = (AtomicU64::new(0), AtomicBool::new(false));
         let (sender, receiver) = mpsc::sync_channel(self.at_a_time);
@@ -93,14 +97,14 @@ impl Jobs<'_> {
                 });
             }
             drop(sender);
-            let (mut waiting, mut due) = (BTreeMap::new(), numbers.start);
+            let (mut buffered, mut next_expected) = (BTreeMap::new(), numbers.start);
             for (number, result) in receiver {
-                waiting.insert(number, result);
-                while let Some(result) = waiting.remove(&due) {
-                    if !take(due, result) {
+                buffered.insert(number, result);
+                while let Some(result) = buffered.remove(&next_expected) {
+                    if !on_result(next_expected, result) {
                         stopped.store(true, Ordering::Relaxed);
                     }
-                    due += 1;
+                    next_expected += 1;
                 }
             }
         });
@@ -111,22 +115,22 @@ impl Jobs<'_> {
 mod tests {
     use super::*;
 
-    const FOUR: Jobs<'static> = Jobs { at_a_time: 4, stop: &|| false, progress: &|_, _| () };
+    const FOUR_JOBS: Jobs<'static> = Jobs { at_a_time: 4, stop: &|| false, progress: &|_, _| () };
 
     #[test]
-    fn results_come_in_the_order_of_the_numbers_until_one_says_stop() {
-        let mut taken = Vec::new();
-        FOUR.in_order(
+    fn results_arrive_in_order_until_the_callback_stops() {
+        let mut results = Vec::new();
+        FOUR_JOBS.for_each_ordered(
             3..40,
             |number| number * number,
             |number, square| {
-                taken.push((number, square));
+                results.push((number, square));
                 true
             },
         );
-        assert_eq!(taken, (3..40).map(|number| (number, number * number)).collect::<Vec<_>>());
+        assert_eq!(results, (3..40).map(|number| (number, number * number)).collect::<Vec<_>>());
         let mut count = 0;
-        FOUR.in_order(
+        FOUR_JOBS.for_each_ordered(
             0..1_000_000,
             |number| number,
             |_, _| {
@@ -138,13 +142,13 @@ mod tests {
     }
 
     #[test]
-    fn a_failure_and_a_stop_are_told_apart() {
+    fn distinguishes_failure_from_cancellation() {
         let items: Vec<u64> = (0..100).collect();
-        let doubled = FOUR.all(&items, |number| Ok::<_, String>(number * 2)).expect("nothing fails");
+        let doubled = FOUR_JOBS.try_map(&items, |number| Ok::<_, String>(number * 2)).expect("nothing fails");
         assert_eq!(doubled, (0..100).map(|number| number * 2).collect::<Vec<_>>());
-        let failed = FOUR.all(&items, |number| if *number == 7 { Err("seven".to_owned()) } else { Ok(()) });
-        assert!(matches!(failed, Err(Halted::Failed(why)) if why == "seven"));
-        let stopped = Jobs { stop: &|| true, ..FOUR }.all(&items, |_| Ok::<_, String>(()));
-        assert!(matches!(stopped, Err(Halted::Stopped { done: 0, all: 100 })));
+        let failed = FOUR_JOBS.try_map(&items, |number| if *number == 7 { Err("seven".to_owned()) } else { Ok(()) });
+        assert!(matches!(failed, Err(JobsError::Failed(message)) if message == "seven"));
+        let stopped = Jobs { stop: &|| true, ..FOUR_JOBS }.try_map(&items, |_| Ok::<_, String>(()));
+        assert!(matches!(stopped, Err(JobsError::Stopped { done: 0, all: 100 })));
     }
 }

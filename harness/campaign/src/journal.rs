@@ -7,14 +7,16 @@ use std::path::{Path, PathBuf};
 
 use super::record::RunRecord;
 use super::spec::Spec;
-use crate::untrusted::{self, shown};
+#[doc(hidden)]
+pub use crate::compat::in_journal::*;
+use crate::untrusted::{self, sanitize};
 
 /// The longest line that is read: far more than a run with everything that was found in it.
-const LONGEST_LINE_BYTES: u64 = 16 << 20;
+const MAX_LINE_BYTES: u64 = 16 << 20;
 
 /// Why finished runs can't be read.
 #[derive(Debug, thiserror::Error)]
-pub enum BadJournal {
+pub enum JournalError {
     /// The file can't be read, or not be written.
     #[error("{path}: {error}", path = .0.display(), error = .1)]
     Io(PathBuf, io::Error),
@@ -30,93 +32,95 @@ pub struct Journal {
 
 impl Journal {
     /// Begins an empty one.
-    pub fn create(path: &Path) -> Result<Journal, BadJournal> {
-        let file = File::create(path).map_err(|error| BadJournal::Io(path.into(), error))?;
+    pub fn create(path: &Path) -> Result<Journal, JournalError> {
+        let file = File::create(path).map_err(|error| JournalError::Io(path.into(), error))?;
         Ok(Journal { file })
     }
 
     /// Goes on with one that may be torn at its end, after as many runs as are returned, and the first number that may be
     /// missing. A line that is whole and still no run of this campaign is an `Err`.
-    pub fn resume(path: &Path, spec: &Spec) -> Result<(Journal, u64, u64), BadJournal> {
-        let io = |error| BadJournal::Io(path.into(), error);
-        let (mut whole_bytes, mut runs, mut next) = (0, 0, 0);
-        for line in lines(path)? {
+    pub fn resume(path: &Path, spec: &Spec) -> Result<(Journal, u64, u64), JournalError> {
+        let io_error = |error| JournalError::Io(path.into(), error);
+        let (mut valid_bytes, mut run_count, mut next_run) = (0, 0, 0);
+        for line in read_lines(path)? {
             let (line, number) = line?;
             if !line.ends_with('\n') {
                 break;
             }
-            let record = parsed(path, &line, number)?;
-            let is_own =
-                record.number >= next && spec.task(record.number).is_some_and(|task| task.draw.seed == record.seed);
-            if !is_own {
-                let what = format!("run {} belongs to a different campaign or is out of order", record.number);
-                return Err(BadJournal::Line(path.into(), number, what));
+            let record = parse_line(path, &line, number)?;
+            let is_expected =
+                record.number >= next_run && spec.task(record.number).is_some_and(|task| task.draw.seed == record.seed);
+            if !is_expected {
+                let reason = format!("run {} belongs to a different campaign or is out of order", record.number);
+                return Err(JournalError::Line(path.into(), number, reason));
             }
-            (whole_bytes, runs, next) = (whole_bytes + line.len() as u64, runs + 1, record.number + 1);
+            (valid_bytes, run_count, next_run) = (valid_bytes + line.len() as u64, run_count + 1, record.number + 1);
         }
-        let file = OpenOptions::new().append(true).open(path).map_err(io)?;
-        file.set_len(whole_bytes).map_err(io)?;
-        Ok((Journal { file }, runs, next))
+        let file = OpenOptions::new().append(true).open(path).map_err(io_error)?;
+        file.set_len(valid_bytes).map_err(io_error)?;
+        Ok((Journal { file }, run_count, next_run))
     }
 
     /// Adds a run, in one write.
     pub fn add(&mut self, record: &RunRecord) -> io::Result<()> {
-        self.file.write_all(line(record).as_bytes())
+        self.file.write_all(encode_line(record).as_bytes())
     }
 }
 
-fn line(record: &RunRecord) -> String {
+fn encode_line(record: &RunRecord) -> String {
     netsplit_checker::escape::json(&serde_json::to_string(record).expect("a record has a JSON form")) + "\n"
 }
 
 /// The finished runs, one after the other: there may be more than fit the memory.
-pub fn records(path: &Path) -> Result<impl Iterator<Item = Result<RunRecord, BadJournal>>, BadJournal> {
-    let named = path.to_owned();
-    Ok(lines(path)?.map(move |line| {
+pub fn records(path: &Path) -> Result<impl Iterator<Item = Result<RunRecord, JournalError>>, JournalError> {
+    let owned_path = path.to_owned();
+    Ok(read_lines(path)?.map(move |line| {
         let (line, number) = line?;
-        parsed(&named, &line, number)
+        parse_line(&owned_path, &line, number)
     }))
 }
 
-fn parsed(path: &Path, line: &str, number: u64) -> Result<RunRecord, BadJournal> {
-    let bad = |what: String| BadJournal::Line(path.into(), number, what);
-    let record: RunRecord = serde_json::from_str(line).map_err(|error| bad(shown(&error.to_string(), 500)))?;
-    match record.strange_name() {
-        Some(name) => {
-            Err(bad(format!("`{}` is not a valid name for a checker, anomaly or fault family", name.escape_debug())))
-        }
+fn parse_line(path: &Path, line: &str, number: u64) -> Result<RunRecord, JournalError> {
+    let line_error = |reason: String| JournalError::Line(path.into(), number, reason);
+    let record: RunRecord =
+        serde_json::from_str(line).map_err(|error| line_error(sanitize(&error.to_string(), 500)))?;
+    match record.find_invalid_name() {
+        Some(name) => Err(line_error(format!(
+            "`{}` is not a valid name for a checker, anomaly or fault family",
+            name.escape_debug()
+        ))),
         None => Ok(record),
     }
 }
 
-fn lines(path: &Path) -> Result<impl Iterator<Item = Result<(String, u64), BadJournal>>, BadJournal> {
-    let io = |error| BadJournal::Io(path.to_owned(), error);
-    let mut reader = BufReader::new(untrusted::open(path).map_err(io)?);
+fn read_lines(path: &Path) -> Result<impl Iterator<Item = Result<(String, u64), JournalError>>, JournalError> {
+    let io_error = |error| JournalError::Io(path.to_owned(), error);
+    let mut reader = BufReader::new(untrusted::open(path).map_err(io_error)?);
     let (path, mut number) = (path.to_owned(), 0);
     Ok(std::iter::from_fn(move || {
         let mut line = String::new();
         number += 1;
-        match reader.by_ref().take(LONGEST_LINE_BYTES).read_line(&mut line) {
+        match reader.by_ref().take(MAX_LINE_BYTES).read_line(&mut line) {
             Ok(0) => None,
-            Ok(read) if read as u64 == LONGEST_LINE_BYTES => {
-                let what = format!("longer than {LONGEST_LINE_BYTES} bytes, the limit for one run's record");
-                Some(Err(BadJournal::Line(path.clone(), number, what)))
+            Ok(bytes_read) if bytes_read as u64 == MAX_LINE_BYTES => {
+                let reason = format!("longer than {MAX_LINE_BYTES} bytes, the limit for one run's record");
+                Some(Err(JournalError::Line(path.clone(), number, reason)))
             }
             Ok(_) => Some(Ok((line, number))),
-            Err(error) => Some(Err(BadJournal::Io(path.clone(), error))),
+            Err(error) => Some(Err(JournalError::Io(path.clone(), error))),
         }
     }))
 }
 
 /// Writes the runs of several files, each in the order of its numbers, into one in that order. A file that is torn counts up to
 /// where it is; those places are returned. An `Err` too if two of them have the same run.
-pub fn join(from: &[PathBuf], to: &Path) -> Result<Vec<BadJournal>, BadJournal> {
-    let io = |error| BadJournal::Io(to.to_owned(), error);
-    let mut torn = Vec::new();
-    let mut whole = |next: Option<Result<RunRecord, BadJournal>>| match next.transpose() {
+pub fn join(from: &[PathBuf], to: &Path) -> Result<Vec<JournalError>, JournalError> {
+    let io_error = |error| JournalError::Io(to.to_owned(), error);
+    let mut read_errors = Vec::new();
+    let mut record_or_note_error = |next: Option<Result<RunRecord, JournalError>>| match next.transpose() {
         Ok(record) => record,
         Err(error) => {
-            torn.push(error);
+            read_errors.push(error);
             None
         }
     };
@@ -124,35 +128,37 @@ pub fn join(from: &[PathBuf], to: &Path) -> Result<Vec<BadJournal>, BadJournal> 
     for path in from {
         match records(path) {
             Ok(mut records) => {
-                let head = whole(records.next());
+                let head = record_or_note_error(records.next());
                 sources.push((path, records, head));
             }
-            Err(error) => drop(whole(Some(Err(error)))),
+            Err(error) => drop(record_or_note_error(Some(Err(error)))),
         }
     }
-    let mut writer = BufWriter::new(File::create(to).map_err(io)?);
-    let mut last = None;
+    let mut writer = BufWriter::new(File::create(to).map_err(io_error)?);
+    let mut last_number = None;
     loop {
-        let first = sources.iter_mut().filter(|source| source.2.is_some());
-        let Some((path, records, head)) = first.min_by_key(|(_, _, head)| head.as_ref().map(|record| record.number))
+        let nonempty_sources = sources.iter_mut().filter(|source| source.2.is_some());
+        let Some((path, records, head)) =
+            nonempty_sources.min_by_key(|(_, _, head)| head.as_ref().map(|record| record.number))
         else {
-            return writer.flush().map_err(io).map(|()| torn);
+            return writer.flush().map_err(io_error).map(|()| read_errors);
         };
-        let record = std::mem::replace(head, whole(records.next())).expect("the source has a next record");
-        if last.is_some_and(|last| last >= record.number) {
-            let what =
+        let record =
+            std::mem::replace(head, record_or_note_error(records.next())).expect("the source has a next record");
+        if last_number.is_some_and(|last_number| last_number >= record.number) {
+            let reason =
                 format!("run {} appears twice; check that all shards belong to the same campaign", record.number);
-            return Err(BadJournal::Line((*path).clone(), 1, what));
+            return Err(JournalError::Line((*path).clone(), 1, reason));
         }
-        last = Some(record.number);
-        writer.write_all(line(&record).as_bytes()).map_err(io)?;
+        last_number = Some(record.number);
+        writer.write_all(encode_line(&record).as_bytes()).map_err(io_error)?;
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::record::Ended;
+    use crate::record::RunOutcome;
     use crate::tests::spec;
 
     fn record(spec: &Spec, number: u64) -> RunRecord {
@@ -162,32 +168,32 @@ mod tests {
             canary: task.cell.is_none(),
             cell: task.draw.cell,
             seed: task.draw.seed,
-            ended: Ended::Hung { seconds: 1 },
+            ended: RunOutcome::Hung { seconds: 1 },
         }
     }
 
     #[test]
-    fn a_torn_line_is_taken_off_and_its_run_is_missing() {
-        let folder = tempfile::tempdir().unwrap();
-        let (path, spec) = (folder.path().join("runs.jsonl"), spec(2, 5));
+    fn resume_drops_a_truncated_last_line() {
+        let dir = tempfile::tempdir().unwrap();
+        let (path, spec) = (dir.path().join("runs.jsonl"), spec(2, 5));
         let mut journal = Journal::create(&path).unwrap();
         for number in 0..3 {
             journal.add(&record(&spec, number)).unwrap();
         }
-        let whole = std::fs::read(&path).unwrap();
-        for torn in [1, whole.len() / 3 - 5] {
-            std::fs::write(&path, &whole[..whole.len() - torn]).unwrap();
+        let full_bytes = std::fs::read(&path).unwrap();
+        for removed_bytes in [1, full_bytes.len() / 3 - 5] {
+            std::fs::write(&path, &full_bytes[..full_bytes.len() - removed_bytes]).unwrap();
             let (mut journal, runs, next) = Journal::resume(&path, &spec).unwrap();
             assert_eq!((runs, next), (2, 2));
             journal.add(&record(&spec, 2)).unwrap();
-            assert_eq!(std::fs::read(&path).unwrap(), whole);
+            assert_eq!(std::fs::read(&path).unwrap(), full_bytes);
         }
     }
 
     #[test]
-    fn a_whole_line_that_is_no_run_of_the_campaign_is_an_error_that_names_it() {
-        let folder = tempfile::tempdir().unwrap();
-        let (path, spec) = (folder.path().join("runs.jsonl"), spec(2, 5));
+    fn resume_reports_the_line_of_a_foreign_record() {
+        let dir = tempfile::tempdir().unwrap();
+        let (path, spec) = (dir.path().join("runs.jsonl"), spec(2, 5));
         let mut journal = Journal::create(&path).unwrap();
         for number in 0..2 {
             journal.add(&record(&spec, number)).unwrap();
@@ -200,33 +206,37 @@ mod tests {
     }
 
     #[test]
-    fn a_line_without_end_is_not_read_to_its_end() {
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("runs.jsonl");
-        File::create(&path).unwrap().set_len(LONGEST_LINE_BYTES * 4).unwrap();
+    fn rejects_an_overlong_line() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("runs.jsonl");
+        File::create(&path).unwrap().set_len(MAX_LINE_BYTES * 4).unwrap();
         let error = Journal::resume(&path, &spec(2, 5)).err().expect("the line is too long").to_string();
         assert!(error.contains("line 1: longer than"), "{error}");
     }
 
     #[test]
-    fn shards_are_joined_in_order_and_no_run_may_be_there_twice() {
-        let folder = tempfile::tempdir().unwrap();
-        let (spec, path) = (spec(2, 5), |name: &str| folder.path().join(name));
-        let put = |name: &str, numbers: &[u64]| {
+    fn joins_shards_in_order_and_rejects_duplicates() {
+        let dir = tempfile::tempdir().unwrap();
+        let (spec, path) = (spec(2, 5), |name: &str| dir.path().join(name));
+        let write_journal = |name: &str, numbers: &[u64]| {
             let mut journal = Journal::create(&path(name)).unwrap();
             for number in numbers {
                 journal.add(&record(&spec, *number)).unwrap();
             }
             path(name)
         };
-        let (whole, odd, even) = (put("all", &[0, 1, 2, 3, 4]), put("odd", &[1, 3]), put("even", &[0, 2, 4]));
+        let (full_journal, odd, even) =
+            (write_journal("all", &[0, 1, 2, 3, 4]), write_journal("odd", &[1, 3]), write_journal("even", &[0, 2, 4]));
         assert!(join(&[odd.clone(), even.clone()], &path("joined")).unwrap().is_empty());
-        assert_eq!(std::fs::read(path("joined")).unwrap(), std::fs::read(whole).unwrap());
+        assert_eq!(std::fs::read(path("joined")).unwrap(), std::fs::read(full_journal).unwrap());
         let bytes = std::fs::read(&even).unwrap();
         std::fs::write(&even, &bytes[..bytes.len() - 9]).unwrap();
-        let torn = join(&[odd.clone(), even, path("absent")], &path("joined")).unwrap();
-        let torn: Vec<String> = torn.iter().map(ToString::to_string).collect();
-        assert!(torn.len() == 2 && torn[0].contains("absent") && torn[1].contains("even, line 3"), "{torn:?}");
+        let read_errors = join(&[odd.clone(), even, path("absent")], &path("joined")).unwrap();
+        let read_errors: Vec<String> = read_errors.iter().map(ToString::to_string).collect();
+        assert!(
+            read_errors.len() == 2 && read_errors[0].contains("absent") && read_errors[1].contains("even, line 3"),
+            "{read_errors:?}"
+        );
         let joined: Vec<u64> = records(&path("joined")).unwrap().map(|record| record.unwrap().number).collect();
         assert_eq!(joined, [0, 1, 2, 3]);
         assert!(join(&[odd.clone(), odd], &path("joined")).is_err_and(|error| error.to_string().contains("twice")));

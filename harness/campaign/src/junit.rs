@@ -2,30 +2,32 @@
 
 use std::fmt::Write;
 
-use super::accepted::Seen;
-use super::findings::{Finding, First};
+use super::accepted::KnownIssueReport;
+use super::findings::{Finding, FirstRun};
 use super::outcome::{CellOutcome, Outcome};
-use super::regressions::Kept;
+use super::regressions::RegressionStatus;
 use super::spec::Spec;
 use super::summary;
 use crate::report::count;
-use crate::untrusted::escaped_for_file;
+use crate::untrusted::escape_for_file;
 
 /// The text of `junit.xml`.
 pub fn xml(outcome: &Outcome) -> String {
-    let mut suites = outcome.systems().into_iter().map(|system| suite_of(outcome, system)).collect::<Vec<_>>();
-    suites.push(own_suite(outcome));
-    let count = |of: fn(&Case) -> bool| suites.iter().flat_map(|suite| &suite.cases).filter(|case| of(case)).count();
+    let mut suites = outcome.systems().into_iter().map(|system| system_suite(outcome, system)).collect::<Vec<_>>();
+    suites.push(self_check_suite(outcome));
+    let count = |predicate: fn(&TestCase) -> bool| {
+        suites.iter().flat_map(|suite| &suite.cases).filter(|case| predicate(case)).count()
+    };
     let mut text = String::from("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n");
-    let (tests, failures, errors) = (count(|_| true), count(Case::is_failure), count(Case::is_error));
+    let (tests, failures, errors) = (count(|_| true), count(TestCase::is_failure), count(TestCase::is_error));
     let Spec { name, shard, .. } = &outcome.campaign;
-    let name = escaped(&if shard.is_part() { format!("{name}, shard {shard}") } else { name.clone() });
-    let time = seconds(outcome.runs.simulated_ms);
+    let name = escape_xml(&if shard.is_partial() { format!("{name}, shard {shard}") } else { name.clone() });
+    let time = format_seconds(outcome.runs.simulated_ms);
     writeln!(
         text,
         "<testsuites name=\"{name}\" tests=\"{tests}\" failures=\"{failures}\" errors=\"{errors}\" time=\"{time}\">"
     )
-    .expect(MEMORY);
+    .expect(WRITE_CANNOT_FAIL);
     for suite in &suites {
         suite.write(&mut text);
     }
@@ -33,83 +35,85 @@ pub fn xml(outcome: &Outcome) -> String {
     text
 }
 
-fn seconds(milliseconds: u64) -> String {
+fn format_seconds(milliseconds: u64) -> String {
     format!("{}.{:03}", milliseconds / 1000, milliseconds % 1000)
 }
 
-const MEMORY: &str = "writing to memory does not fail";
+const WRITE_CANNOT_FAIL: &str = "writing to memory does not fail";
 
 struct Suite {
     name: String,
-    cases: Vec<Case>,
+    cases: Vec<TestCase>,
 }
 
-struct Case {
+struct TestCase {
     name: String,
-    said: String,
-    shown: Shown,
+    output: String,
+    status: TestStatus,
     /// How long its runs took in simulated time, which every machine agrees on.
     simulated_ms: u64,
 }
 
-enum Shown {
+enum TestStatus {
     Passed,
     Skipped(String),
     Failure(String, String),
     Error(String, String),
 }
 
-impl Case {
+impl TestCase {
     fn is_failure(&self) -> bool {
-        matches!(self.shown, Shown::Failure(..))
+        matches!(self.status, TestStatus::Failure(..))
     }
 
     fn is_error(&self) -> bool {
-        matches!(self.shown, Shown::Error(..))
+        matches!(self.status, TestStatus::Error(..))
     }
 
     fn is_skipped(&self) -> bool {
-        matches!(self.shown, Shown::Skipped(_))
+        matches!(self.status, TestStatus::Skipped(_))
     }
 
     fn write(&self, suite: &str, text: &mut String) {
-        let (suite, name) = (escaped(suite), escaped(&self.name));
+        let (suite, name) = (escape_xml(suite), escape_xml(&self.name));
         write!(
             text,
             "    <testcase classname=\"{suite}\" name=\"{name}\" time=\"{}\">\n      ",
-            seconds(self.simulated_ms)
+            format_seconds(self.simulated_ms)
         )
-        .expect(MEMORY);
-        match &self.shown {
-            Shown::Passed => {}
-            Shown::Skipped(why) => element(text, "skipped", why, why),
-            Shown::Failure(what, body) => element(text, "failure", what, body),
-            Shown::Error(what, body) => element(text, "error", what, body),
+        .expect(WRITE_CANNOT_FAIL);
+        match &self.status {
+            TestStatus::Passed => {}
+            TestStatus::Skipped(reason) => write_element(text, "skipped", reason, reason),
+            TestStatus::Failure(message, body) => write_element(text, "failure", message, body),
+            TestStatus::Error(message, body) => write_element(text, "error", message, body),
         }
-        writeln!(text, "<system-out>{}</system-out>\n    </testcase>", escaped(&self.said)).expect(MEMORY);
+        writeln!(text, "<system-out>{}</system-out>\n    </testcase>", escape_xml(&self.output))
+            .expect(WRITE_CANNOT_FAIL);
     }
 }
 
 /// GitLab shows the text of an element and not its message, so the text says what the message says, too.
-fn element(text: &mut String, name: &str, what: &str, body: &str) {
-    let whole = if body.starts_with(what) { body.to_owned() } else { format!("{what}\n{body}") };
-    write!(text, "<{name} message=\"{}\">{}</{name}>\n      ", escaped(what), escaped(&whole)).expect(MEMORY);
+fn write_element(text: &mut String, name: &str, message: &str, body: &str) {
+    let full_text = if body.starts_with(message) { body.to_owned() } else { format!("{message}\n{body}") };
+    write!(text, "<{name} message=\"{}\">{}</{name}>\n      ", escape_xml(message), escape_xml(&full_text))
+        .expect(WRITE_CANNOT_FAIL);
 }
 
 impl Suite {
     fn write(&self, text: &mut String) {
-        let count = |of: fn(&Case) -> bool| self.cases.iter().filter(|case| of(case)).count();
+        let count = |predicate: fn(&TestCase) -> bool| self.cases.iter().filter(|case| predicate(case)).count();
         writeln!(
             text,
             "  <testsuite name=\"{}\" tests=\"{}\" failures=\"{}\" errors=\"{}\" skipped=\"{}\" time=\"{}\">",
-            escaped(&self.name),
+            escape_xml(&self.name),
             self.cases.len(),
-            count(Case::is_failure),
-            count(Case::is_error),
-            count(Case::is_skipped),
-            seconds(self.cases.iter().map(|case| case.simulated_ms).sum()),
+            count(TestCase::is_failure),
+            count(TestCase::is_error),
+            count(TestCase::is_skipped),
+            format_seconds(self.cases.iter().map(|case| case.simulated_ms).sum()),
         )
-        .expect(MEMORY);
+        .expect(WRITE_CANNOT_FAIL);
         for case in &self.cases {
             case.write(&self.name, text);
         }
@@ -117,46 +121,57 @@ impl Suite {
     }
 }
 
-fn suite_of(outcome: &Outcome, system: &str) -> Suite {
+fn system_suite(outcome: &Outcome, system: &str) -> Suite {
     let cells = outcome.cells.iter().filter(|cell| cell.cell.system == system);
-    Suite { name: system.into(), cases: cells.map(|cell| case(outcome, cell)).collect() }
+    Suite { name: system.into(), cases: cells.map(|cell| scenario_case(outcome, cell)).collect() }
 }
 
 /// A finding is reported where it was first seen; cells that only saw it again fail too, and say where it is.
-fn case(outcome: &Outcome, cell: &CellOutcome) -> Case {
-    let own = |finding: &&Finding| finding.first.cell == cell.cell;
-    let found: Vec<&Finding> = outcome.new_findings().filter(own).collect();
-    let known = outcome.findings.iter().filter(|finding| finding.signature.system == cell.cell.system);
-    let known: Option<Vec<&Seen>> = known.map(|finding| outcome.accepted(finding)).collect();
+fn scenario_case(outcome: &Outcome, cell: &CellOutcome) -> TestCase {
+    let first_seen_here = |finding: &&Finding| finding.first.cell == cell.cell;
+    let new_findings: Vec<&Finding> = outcome.new_findings().filter(first_seen_here).collect();
+    let known_issues = outcome.findings.iter().filter(|finding| finding.signature.system == cell.cell.system);
+    let known_issues: Option<Vec<&KnownIssueReport>> =
+        known_issues.map(|finding| outcome.known_issue_for(finding)).collect();
     let runs = &cell.runs;
-    let lost = outcome.unfinished.iter().find(|one| one.first.cell == cell.cell);
-    let shown = if let Some(first) = found.first() {
-        Shown::Failure(first.title(), found.iter().map(|finding| describe(finding)).collect::<Vec<_>>().join("\n"))
-    } else if let (Some([first, ..]), true) = (known.as_deref(), runs.broken() > 0) {
-        Shown::Skipped(first.describe())
-    } else if runs.broken() > 0 {
-        let what = runs.describe();
-        Shown::Failure(what, "The finding is described under an earlier test case of this system.".into())
-    } else if let Some(one) = lost {
-        Shown::Error(format!("{}: {}", one.kind, count(one.runs, "run")), format!("{}\n{}", one.why, one.command))
+    let unfinished_group = outcome.unfinished.iter().find(|entry| entry.first.cell == cell.cell);
+    let status = if let Some(first) = new_findings.first() {
+        TestStatus::Failure(
+            first.title(),
+            new_findings.iter().map(|finding| describe(finding)).collect::<Vec<_>>().join("\n"),
+        )
+    } else if let (Some([first, ..]), true) = (known_issues.as_deref(), runs.failed_runs() > 0) {
+        TestStatus::Skipped(first.describe())
+    } else if runs.failed_runs() > 0 {
+        let message = runs.describe();
+        TestStatus::Failure(message, "The finding is described under an earlier test case of this system.".into())
+    } else if let Some(entry) = unfinished_group {
+        TestStatus::Error(
+            format!("{}: {}", entry.kind, count(entry.runs, "run")),
+            format!("{}\n{}", entry.why, entry.command),
+        )
     } else if runs.without_verdict() > 0 {
-        Shown::Error(
+        TestStatus::Error(
             format!("{} did not finish", count(runs.without_verdict(), "run")),
             "The error is described under an earlier test case of this system.".into(),
         )
     } else if runs.unknown > 0 {
-        Shown::Skipped(format!("inconclusive: a checker could not decide in {} of {} runs", runs.unknown, runs.runs()))
+        TestStatus::Skipped(format!(
+            "inconclusive: a checker could not decide in {} of {} runs",
+            runs.unknown,
+            runs.runs()
+        ))
     } else if runs.runs() == 0 {
-        Shown::Skipped("this scenario was not run".into())
+        TestStatus::Skipped("this scenario was not run".into())
     } else if runs.is_vacuous() {
-        Shown::Skipped("inconclusive: no run could have detected a failure".into())
+        TestStatus::Skipped("inconclusive: no run could have detected a failure".into())
     } else {
-        Shown::Passed
+        TestStatus::Passed
     };
-    Case {
+    TestCase {
         name: format!("{} under {}", cell.cell.workload, cell.cell.nemesis),
-        said: runs.describe(),
-        shown,
+        output: runs.describe(),
+        status,
         simulated_ms: runs.simulated_ms,
     }
 }
@@ -170,82 +185,82 @@ fn describe(finding: &Finding) -> String {
         lines.extend(shrunk.steps.iter().map(|step| format!("- {step}")));
     }
     lines.extend(finding.not_shrunk.clone());
-    lines.extend(finding.folder.as_ref().map(|folder| summary::replay(finding, folder)));
+    lines.extend(finding.folder.as_ref().map(|folder| summary::replay_command(finding, folder)));
     lines.join("\n")
 }
 
 /// What the campaign says of itself: the canary, the runs that two processes did, the kept capsules.
-fn own_suite(outcome: &Outcome) -> Suite {
-    let canary = outcome.canary.describe();
-    let alive = if outcome.canary.alive {
-        Shown::Passed
+fn self_check_suite(outcome: &Outcome) -> Suite {
+    let canary = outcome.canary.to_canary();
+    let canary_status = if outcome.canary.alive {
+        TestStatus::Passed
     } else {
-        Shown::Error("the canary self-check failed".into(), canary.to_string())
+        TestStatus::Error("the canary self-check failed".into(), canary.to_string())
     };
-    let again = &outcome.again;
-    let same = match again.differ.first() {
-        None => Shown::Passed,
-        Some(first) => Shown::Error(
-            format!("{} of {} repeated runs were not deterministic", again.differing, again.runs),
+    let repeated_runs = &outcome.again;
+    let determinism_status = match repeated_runs.differ.first() {
+        None => TestStatus::Passed,
+        Some(first) => TestStatus::Error(
+            format!("{} of {} repeated runs were not deterministic", repeated_runs.differing, repeated_runs.runs),
             format!("First occurrence: {}, seed {}", first.cell, first.seed),
         ),
     };
     let mut cases = vec![
-        Case { name: "canary".into(), said: canary.to_string(), shown: alive, simulated_ms: 0 },
-        Case {
+        TestCase { name: "canary".into(), output: canary.to_string(), status: canary_status, simulated_ms: 0 },
+        TestCase {
             name: "determinism".into(),
-            said: format!("{} repeated in a second process", count(again.runs, "run")),
-            shown: same,
+            output: format!("{} repeated in a second process", count(repeated_runs.runs, "run")),
+            status: determinism_status,
             simulated_ms: 0,
         },
     ];
-    if outcome.campaign.shard.is_part() {
-        let (name, said) =
+    if outcome.campaign.shard.is_partial() {
+        let (name, output) =
             (format!("shard {}", outcome.campaign.shard), "Run `netsplit merge` to combine the shards.".into());
-        cases.push(Case { name, said, shown: Shown::Passed, simulated_ms: 0 });
+        cases.push(TestCase { name, output, status: TestStatus::Passed, simulated_ms: 0 });
     }
-    let of_no_cell = |first: &First| outcome.cells.iter().all(|cell| cell.cell != first.cell);
-    cases.extend(outcome.unfinished.iter().filter(|one| of_no_cell(&one.first)).map(|one| Case {
-        name: format!("{} in {}", one.kind, one.first.cell),
-        said: String::new(),
-        shown: Shown::Error(
-            format!("{}: {}", one.kind, count(one.runs, "run")),
-            format!("{}\n{}", one.why, one.command),
+    let is_outside_scenarios = |first: &FirstRun| outcome.cells.iter().all(|cell| cell.cell != first.cell);
+    cases.extend(outcome.unfinished.iter().filter(|entry| is_outside_scenarios(&entry.first)).map(|entry| TestCase {
+        name: format!("{} in {}", entry.kind, entry.first.cell),
+        output: String::new(),
+        status: TestStatus::Error(
+            format!("{}: {}", entry.kind, count(entry.runs, "run")),
+            format!("{}\n{}", entry.why, entry.command),
         ),
         simulated_ms: 0,
     }));
     // What an earlier campaign found may be of a cell that this one has not.
-    let carried = outcome.new_findings().filter(|finding| of_no_cell(&finding.first));
-    cases.extend(carried.map(|finding| Case {
+    let carried_findings = outcome.new_findings().filter(|finding| is_outside_scenarios(&finding.first));
+    cases.extend(carried_findings.map(|finding| TestCase {
         name: finding.title(),
-        said: String::new(),
-        shown: Shown::Failure(finding.title(), describe(finding)),
+        output: String::new(),
+        status: TestStatus::Failure(finding.title(), describe(finding)),
         simulated_ms: 0,
     }));
     if outcome.missing > 0 || !outcome.missing_shards.is_empty() || !outcome.cut_short.is_empty() {
-        let mut why = format!("Missing runs: {}", outcome.missing);
-        outcome.missing_shards.iter().for_each(|shard| why.extend(["\nMissing shard: ", shard]));
-        outcome.cut_short.iter().for_each(|what| why.extend(["\n", what]));
-        let shown = Shown::Error("the campaign is incomplete".into(), why);
-        cases.push(Case { name: "completeness".into(), said: String::new(), shown, simulated_ms: 0 });
+        let mut reason = format!("Missing runs: {}", outcome.missing);
+        outcome.missing_shards.iter().for_each(|shard| reason.extend(["\nMissing shard: ", shard]));
+        outcome.cut_short.iter().for_each(|message| reason.extend(["\n", message]));
+        let status = TestStatus::Error("the campaign is incomplete".into(), reason);
+        cases.push(TestCase { name: "completeness".into(), output: String::new(), status, simulated_ms: 0 });
     }
-    cases.extend(outcome.regressions.iter().map(|one| {
-        let shown = match one.kept {
-            Kept::Same | Kept::Differs => Shown::Passed,
-            Kept::Unreached | Kept::Skipped => Shown::Skipped(one.why.clone()),
-            Kept::Broken => Shown::Failure("the bug reproduces".into(), one.why.clone()),
-            Kept::Stale => Shown::Error("the regression test cannot run".into(), one.why.clone()),
+    cases.extend(outcome.regressions.iter().map(|entry| {
+        let status = match entry.kept {
+            RegressionStatus::Same | RegressionStatus::Differs => TestStatus::Passed,
+            RegressionStatus::Unreached | RegressionStatus::Skipped => TestStatus::Skipped(entry.why.clone()),
+            RegressionStatus::Broken => TestStatus::Failure("the bug reproduces".into(), entry.why.clone()),
+            RegressionStatus::Stale => TestStatus::Error("the regression test cannot run".into(), entry.why.clone()),
         };
-        let said = if one.kept == Kept::Differs { one.why.clone() } else { String::new() };
-        Case { name: format!("regression test {}", one.file), said, shown, simulated_ms: 0 }
+        let output = if entry.kept == RegressionStatus::Differs { entry.why.clone() } else { String::new() };
+        TestCase { name: format!("regression test {}", entry.file), output, status, simulated_ms: 0 }
     }));
     Suite { name: "netsplit".into(), cases }
 }
 
 /// For XML 1.0, which has no form at all for most control characters.
-fn escaped(text: &str) -> String {
+fn escape_xml(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
-    for c in escaped_for_file(text).chars() {
+    for c in escape_for_file(text).chars() {
         match c {
             '&' => out.push_str("&amp;"),
             '<' => out.push_str("&lt;"),
@@ -263,7 +278,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nothing_that_a_run_says_can_break_the_document() {
-        assert_eq!(escaped("a<b>&\"c\"\u{0}\u{1b}[31m\n"), "a&lt;b&gt;&amp;&quot;c&quot;\\u{0}\\u{1b}[31m&#10;");
+    fn escapes_markup_and_control_characters() {
+        assert_eq!(escape_xml("a<b>&\"c\"\u{0}\u{1b}[31m\n"), "a&lt;b&gt;&amp;&quot;c&quot;\\u{0}\\u{1b}[31m&#10;");
     }
 }

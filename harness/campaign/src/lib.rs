@@ -30,12 +30,13 @@
 //! All after `runs.jsonl` is a function of it. So shards are merged by joining that file, and doing the rest once more.
 
 pub mod accepted;
+mod archives;
 pub mod canary;
 pub mod cell;
 pub mod cells;
 mod clock;
+mod compat;
 pub mod counterexamples;
-mod earlier;
 pub mod file;
 pub mod findings;
 mod finish;
@@ -72,7 +73,7 @@ use std::io;
 use std::path::PathBuf;
 
 use netsplit_core::{
-    again, builtin, capsule, cluster, date, deployment, judge, pipeline, plan, real_duration, registry, shrink,
+    builtin, capsule, cluster, date, deployment, judge, pipeline, plan, real_duration, registry, rerun_command, shrink,
     simulate, unknown, untrusted,
 };
 pub use netsplit_core::{commits, regressions};
@@ -82,8 +83,8 @@ use netsplit_report as report;
 #[cfg(test)]
 use netsplit_systems as _;
 
-use journal::BadJournal;
-pub use not_run::NotRun;
+use journal::JournalError;
+pub use not_run::SweepError;
 
 /// Why a campaign did not come to an outcome.
 #[derive(Debug, thiserror::Error)]
@@ -96,7 +97,7 @@ pub enum CampaignError {
     Files(PathBuf, io::Error),
     /// The finished runs can't be read, or not be written.
     #[error(transparent)]
-    Journal(#[from] BadJournal),
+    Journal(#[from] JournalError),
     /// It was stopped: what is there, and how to go on.
     #[error("{0}")]
     Stopped(String),

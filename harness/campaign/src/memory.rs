@@ -32,4 +32,4 @@ pub(super) fn resident_bytes(child: &Child) -> Option<u64> {
 }
 
 /// How often it is worth asking: elsewhere than on Linux every question is a process.
-pub(super) const ASK_EVERY_MS: u64 = if cfg!(target_os = "linux") { 20 } else { 500 };
+pub(super) const POLL_INTERVAL_MS: u64 = if cfg!(target_os = "linux") { 20 } else { 500 };

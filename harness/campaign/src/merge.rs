@@ -4,18 +4,18 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use super::accepted::Accepted;
-use super::clock::Clock;
-use super::finish::Finish;
-use super::folder::{self, CAMPAIGN, RESULTS, RUNS};
+use super::accepted::KnownIssue;
+use super::clock::BudgetClock;
+use super::finish::Finalizer;
+use super::folder::{self, JOURNAL_FILE, RESULTS_FILE, SPEC_FILE};
 use super::lock::lock;
-use super::outcome::{Gaps, Known, Outcome};
+use super::outcome::{Gaps, KnownBugs, Outcome};
 use super::regressions::Regression;
 use super::run::Event;
 use super::shard::Shard;
-use super::since::Earlier;
+use super::since::EarlierCampaign;
 use super::spec::Spec;
-use super::{CampaignError, earlier, journal};
+use super::{CampaignError, archives, journal};
 use crate::jobs::Jobs;
 use crate::untrusted;
 
@@ -24,95 +24,108 @@ use crate::untrusted;
 pub fn merge(
     shards: &[PathBuf],
     out: &Path,
-    accepted: Vec<Accepted>,
+    accepted: Vec<KnownIssue>,
     since: Option<&Path>,
     jobs: &Jobs<'_>,
-    watch: &mut dyn FnMut(Event<'_>),
+    on_event: &mut dyn FnMut(Event<'_>),
 ) -> Result<Outcome, CampaignError> {
-    let mut whole = Vec::new();
+    let mut usable_shards = Vec::new();
     for shard in shards {
-        match torn(shard) {
-            Some(why) => watch(Event::LeftOut(shard, &why)),
-            None => whole.push(shard.clone()),
+        match spec_error(shard) {
+            Some(reason) => on_event(Event::LeftOut(shard, &reason)),
+            None => usable_shards.push(shard.clone()),
         }
     }
-    if let (true, Some(first)) = (whole.is_empty(), shards.first()) {
-        folder::read(first)?;
+    if let (true, Some(first)) = (usable_shards.is_empty(), shards.first()) {
+        folder::read_spec(first)?;
     }
-    let (spec, parts) = parts(&whole)?;
-    if shards.iter().any(|shard| is_same(shard, out)) {
-        let what = format!("{} is one of the shards; choose a different --out", out.display());
-        return Err(CampaignError::Unusable(what));
+    let (spec, parts) = read_shards(&usable_shards)?;
+    if shards.iter().any(|shard| is_same_path(shard, out)) {
+        let message = format!("{} is one of the shards; choose a different --out", out.display());
+        return Err(CampaignError::Unusable(message));
     }
-    let since = since.map(Earlier::read).transpose()?;
+    let since = since.map(EarlierCampaign::read).transpose()?;
     let _lock = lock(out)?;
-    earlier::set_aside(out)?;
-    let runs: Vec<PathBuf> = whole.iter().map(|shard| shard.join(RUNS)).collect();
-    let cut = journal::join(&runs, &out.join(RUNS)).map_err(|error| CampaignError::Unusable(error.to_string()))?;
-    folder::put(out, CAMPAIGN, &folder::json(&spec))?;
-    let mut gaps = Gaps { shards: missing(&parts), cut_short: cut.iter().map(ToString::to_string).collect() };
-    let regressions = results(&parts, &spec, &mut gaps);
-    let clock = Clock::new(&spec);
-    let finish = Finish { spec: &spec, folder: out, others: &whole, jobs, clock: &clock, since, interrupted: None };
-    finish.run(Known { regressions, accepted }, gaps, watch)
+    archives::archive(out)?;
+    let runs: Vec<PathBuf> = usable_shards.iter().map(|shard| shard.join(JOURNAL_FILE)).collect();
+    let read_errors =
+        journal::join(&runs, &out.join(JOURNAL_FILE)).map_err(|error| CampaignError::Unusable(error.to_string()))?;
+    folder::write_atomic(out, SPEC_FILE, &folder::spec_json(&spec))?;
+    let mut gaps =
+        Gaps { shards: missing_shards(&parts), cut_short: read_errors.iter().map(ToString::to_string).collect() };
+    let regressions = collect_regressions(&parts, &spec, &mut gaps);
+    let clock = BudgetClock::new(&spec);
+    let finish = Finalizer {
+        spec: &spec,
+        dir: out,
+        shard_dirs: &usable_shards,
+        jobs,
+        clock: &clock,
+        baseline: since,
+        interrupted: None,
+    };
+    finish.run(KnownBugs { regressions, accepted }, gaps, on_event)
 }
 
-fn is_same(one: &Path, other: &Path) -> bool {
-    match (one.canonicalize(), other.canonicalize()) {
-        (Ok(one), Ok(other)) => one == other,
+fn is_same_path(path: &Path, other: &Path) -> bool {
+    match (path.canonicalize(), other.canonicalize()) {
+        (Ok(path), Ok(other)) => path == other,
         _ => false,
     }
 }
 
 /// A shard, and its folder.
-type Part<'a> = (Shard, &'a Path);
+type ShardDir<'a> = (Shard, &'a Path);
 
 /// Why nobody knows which shard is in a folder: what says it is not there, or cut off.
-fn torn(folder: &Path) -> Option<String> {
-    let named = untrusted::json::<serde_json::Value>(&folder.join(CAMPAIGN));
-    named.err().filter(|_| folder.is_dir()).map(|error| format!("{CAMPAIGN}: {error}"))
+fn spec_error(dir: &Path) -> Option<String> {
+    let spec_json = untrusted::read_json::<serde_json::Value>(&dir.join(SPEC_FILE));
+    spec_json.err().filter(|_| dir.is_dir()).map(|error| format!("{SPEC_FILE}: {error}"))
 }
 
 /// The campaign that all are shards of, each another one; and which each is.
-fn parts(folders: &[PathBuf]) -> Result<(Spec, Vec<Part<'_>>), CampaignError> {
-    let mut whole: Option<(Spec, u64)> = None;
-    let mut parts: Vec<Part<'_>> = Vec::new();
-    for folder in folders {
-        let spec = folder::read(folder)?;
-        let named = |what: String| CampaignError::Unusable(format!("{}: {what}", folder.display()));
-        if parts.iter().any(|(known, _)| known.part() == spec.shard.part()) {
-            return Err(named(format!("shard {} was given twice", spec.shard)));
+fn read_shards(folders: &[PathBuf]) -> Result<(Spec, Vec<ShardDir<'_>>), CampaignError> {
+    let mut campaign: Option<(Spec, u64)> = None;
+    let mut parts: Vec<ShardDir<'_>> = Vec::new();
+    for dir in folders {
+        let spec = folder::read_spec(dir)?;
+        let shard_error = |reason: String| CampaignError::Unusable(format!("{}: {reason}", dir.display()));
+        if parts.iter().any(|(existing, _)| existing.index() == spec.shard.index()) {
+            return Err(shard_error(format!("shard {} was given twice", spec.shard)));
         }
-        parts.push((spec.shard, folder));
-        let (of, spec) = (spec.shard.of(), Spec { shard: Shard::default(), ..spec });
-        match &whole {
-            None => whole = Some((spec, of)),
-            Some((known, parts)) if known.is_same_as(&spec) && *parts == of => {}
+        parts.push((spec.shard, dir));
+        let (shard_count, spec) = (spec.shard.count(), Spec { shard: Shard::default(), ..spec });
+        match &campaign {
+            None => campaign = Some((spec, shard_count)),
+            Some((existing, parts)) if existing.is_same_as(&spec) && *parts == shard_count => {}
             Some(_) => {
-                return Err(named(format!("this shard and {} belong to different campaigns", folders[0].display())));
+                return Err(shard_error(format!(
+                    "this shard and {} belong to different campaigns",
+                    folders[0].display()
+                )));
             }
         }
     }
     let (spec, _) =
-        whole.ok_or_else(|| CampaignError::Unusable("none of these directories contains a campaign".into()))?;
+        campaign.ok_or_else(|| CampaignError::Unusable("none of these directories contains a campaign".into()))?;
     Ok((spec, parts))
 }
 
 /// The shards that are not there.
-fn missing(parts: &[Part<'_>]) -> Vec<String> {
-    let there: BTreeSet<u64> = parts.iter().map(|(shard, _)| shard.part()).collect();
-    let of = parts.first().map_or(0, |(shard, _)| shard.of());
-    (1..=of).filter(|part| !there.contains(part)).map(|part| format!("{part}/{of}")).collect()
+fn missing_shards(parts: &[ShardDir<'_>]) -> Vec<String> {
+    let present_parts: BTreeSet<u64> = parts.iter().map(|(shard, _)| shard.index()).collect();
+    let shard_count = parts.first().map_or(0, |(shard, _)| shard.count());
+    (1..=shard_count).filter(|part| !present_parts.contains(part)).map(|part| format!("{part}/{shard_count}")).collect()
 }
 
 /// What the kept capsules came to, which were replayed with the first shard. A shard that did not come to its end is reported, unless that
 /// its runs are missing says so.
-fn results(parts: &[Part<'_>], spec: &Spec, gaps: &mut Gaps) -> Vec<Regression> {
+fn collect_regressions(parts: &[ShardDir<'_>], spec: &Spec, gaps: &mut Gaps) -> Vec<Regression> {
     let mut regressions = Vec::new();
-    for (shard, folder) in parts {
-        let path = folder.join(RESULTS);
-        let is_first = shard.part() == 1;
-        match untrusted::json::<Outcome>(&path) {
+    for (shard, dir) in parts {
+        let path = dir.join(RESULTS_FILE);
+        let is_first = shard.index() == 1;
+        match untrusted::read_json::<Outcome>(&path) {
             Ok(outcome) if is_first => regressions = outcome.regressions,
             Err(_) if is_first => {
                 gaps.cut_short

@@ -6,18 +6,18 @@ use std::fs;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
-use netsplit_runtime::node::dice::dice;
+use netsplit_runtime::node::dice::labeled_rng;
 use rand::Rng;
 
-use super::accepted::Accepted;
-use super::findings::{self, Due, Finding};
-use super::folder::{RESULTS, RUNS};
-use super::journal::{self, BadJournal, Journal};
-use super::outcome::{Gaps, Known, Outcome};
-use super::record::{Ended, Found, Numbers, RunRecord};
-use super::regressions::{Kept, Regression};
+use super::accepted::KnownIssue;
+use super::findings::{self, Finding, PendingFinding};
+use super::folder::{JOURNAL_FILE, RESULTS_FILE};
+use super::journal::{self, Journal, JournalError};
+use super::outcome::{Gaps, KnownBugs, Outcome};
+use super::record::{RunFinding, RunOutcome, RunRecord, RunSummary};
+use super::regressions::{Regression, RegressionStatus};
 use super::shard::Shard;
-use super::since::Earlier;
+use super::since::EarlierCampaign;
 use super::spec::{Cell, Spec};
 use super::summary;
 use super::tests::spec;
@@ -27,21 +27,21 @@ use crate::judge::Overall;
 struct Bug {
     anomaly: &'static str,
     /// The fault that it needs.
-    needs: Option<&'static str>,
+    required_fault: Option<&'static str>,
     /// In how many of a hundred runs that have it the bug shows.
     percent: u32,
     /// The days on which it is there.
     days: Range<u32>,
     /// Those on which it is there again.
-    again: Range<u32>,
+    regression_days: Range<u32>,
 }
 
 /// Two show by the same signature; the last is so rare that most nights have no seed that shows it.
 const BUGS: [Bug; 4] = [
-    Bug { anomaly: "stale-read", needs: Some("partition"), percent: 60, days: 3..13, again: 20..24 },
-    Bug { anomaly: "stale-read", needs: None, percent: 60, days: 8..23, again: NEVER },
-    Bug { anomaly: "lost-update", needs: Some("crash"), percent: 60, days: 10..31, again: NEVER },
-    Bug { anomaly: "never-written", needs: Some("crash"), percent: 2, days: 2..27, again: NEVER },
+    Bug { anomaly: "stale-read", required_fault: Some("partition"), percent: 60, days: 3..13, regression_days: 20..24 },
+    Bug { anomaly: "stale-read", required_fault: None, percent: 60, days: 8..23, regression_days: NEVER },
+    Bug { anomaly: "lost-update", required_fault: Some("crash"), percent: 60, days: 10..31, regression_days: NEVER },
+    Bug { anomaly: "never-written", required_fault: Some("crash"), percent: 2, days: 2..27, regression_days: NEVER },
 ];
 
 const NEVER: Range<u32> = 0..0;
@@ -49,41 +49,41 @@ const NEVER: Range<u32> = 0..0;
 const NEMESES: [&str; 4] = ["none", "partition", "crash", "crash,partition"];
 
 /// The team accepts the first bug for a week, until it is mended.
-const ACCEPTED: Range<u32> = 5..13;
+const ACCEPTED_DAYS: Range<u32> = 5..13;
 
 impl Bug {
-    fn is_there(&self, day: u32) -> bool {
-        self.days.contains(&day) || self.again.contains(&day)
+    fn is_present(&self, day: u32) -> bool {
+        self.days.contains(&day) || self.regression_days.contains(&day)
     }
 
     fn families(&self) -> BTreeSet<String> {
-        self.needs.iter().map(|family| (*family).to_owned()).collect()
+        self.required_fault.iter().map(|family| (*family).to_owned()).collect()
     }
 
     fn title(&self) -> String {
-        format!("store/linearizable/{} under {}", self.anomaly, self.needs.unwrap_or("no fault"))
+        format!("store/linearizable/{} under {}", self.anomaly, self.required_fault.unwrap_or("no fault"))
     }
 }
 
 /// The run of a cell with a seed, on the service as it is on that day.
-fn run(number: u64, cell: &Cell, seed: u64, day: u32) -> RunRecord {
+fn fake_run(number: u64, cell: &Cell, seed: u64, day: u32) -> RunRecord {
     let families: BTreeSet<String> =
         cell.nemesis.split(',').filter(|family| *family != "none").map(str::to_owned).collect();
-    let mut found: BTreeMap<&str, bool> = BTreeMap::new();
-    for (place, bug) in BUGS.iter().enumerate() {
-        let shows = dice(seed, &format!("{place} {}", cell.nemesis)).random_range(0..100) < bug.percent;
-        if bug.is_there(day) && shows && bug.families().is_subset(&families) {
-            *found.entry(bug.anomaly).or_default() |= bug.needs.is_none() && !families.is_empty();
+    let mut anomalies: BTreeMap<&str, bool> = BTreeMap::new();
+    for (index, bug) in BUGS.iter().enumerate() {
+        let is_triggered = labeled_rng(seed, &format!("{index} {}", cell.nemesis)).random_range(0..100) < bug.percent;
+        if bug.is_present(day) && is_triggered && bug.families().is_subset(&families) {
+            *anomalies.entry(bug.anomaly).or_default() |= bug.required_fault.is_none() && !families.is_empty();
         }
     }
-    let is_found = |(anomaly, without_faults): (&str, bool)| Found {
+    let make_anomaly = |(anomaly, without_faults): (&str, bool)| RunFinding {
         checker: "linearizable".into(),
         anomaly: anomaly.into(),
         without_faults,
         culprit: Some("read".into()),
     };
-    let numbers = Numbers {
-        overall: if found.is_empty() { Overall::Valid } else { Overall::Invalid },
+    let numbers = RunSummary {
+        overall: if anomalies.is_empty() { Overall::Valid } else { Overall::Invalid },
         digest: "0".repeat(64),
         operations: 100,
         answered: 90,
@@ -91,27 +91,27 @@ fn run(number: u64, cell: &Cell, seed: u64, day: u32) -> RunRecord {
         simulated_ms: 4000,
         faults: families.len() as u64,
         effective: families.len() as u64,
-        families: if found.is_empty() { BTreeSet::new() } else { families },
-        found: found.into_iter().map(is_found).collect(),
+        families: if anomalies.is_empty() { BTreeSet::new() } else { families },
+        found: anomalies.into_iter().map(make_anomaly).collect(),
         again: None,
     };
-    RunRecord { number, canary: false, cell: cell.clone(), seed, ended: Ended::Judged(numbers) }
+    RunRecord { number, canary: false, cell: cell.clone(), seed, ended: RunOutcome::Judged(numbers) }
 }
 
 /// The smallest run of what was found needs the faults of the bug that it is, and leaves a capsule.
-fn shrunk(due: &Due, day: u32, folder: &Path) -> Finding {
-    let is_it = |bug: &&Bug| {
-        bug.is_there(day) && bug.anomaly == due.signature.anomaly && bug.families().is_subset(&due.families)
+fn fake_shrink(pending: &PendingFinding, day: u32, dir: &Path) -> Finding {
+    let is_cause = |bug: &&Bug| {
+        bug.is_present(day) && bug.anomaly == pending.signature.anomaly && bug.families().is_subset(&pending.families)
     };
-    let bug = BUGS.iter().find(is_it).expect("every finding comes from an active bug");
-    let name = format!("findings/{}", due.folder());
-    fs::create_dir_all(folder.join(&name)).unwrap();
-    fs::write(folder.join(&name).join("capsule.json"), "{}").unwrap();
+    let bug = BUGS.iter().find(is_cause).expect("every finding comes from an active bug");
+    let name = format!("findings/{}", pending.dir_name());
+    fs::create_dir_all(dir.join(&name)).unwrap();
+    fs::write(dir.join(&name).join("capsule.json"), "{}").unwrap();
     Finding {
-        signature: due.signature.clone(),
+        signature: pending.signature.clone(),
         families: bug.families(),
         runs: 0,
-        first: due.first.clone(),
+        first: pending.first.clone(),
         shown_by: BTreeMap::new(),
         shrunk: None,
         not_shrunk: None,
@@ -121,15 +121,15 @@ fn shrunk(due: &Due, day: u32, folder: &Path) -> Finding {
 
 /// The runs of a night on three shards. One is killed on every fifth day, and what it was writing is torn; another is lost on every
 /// seventh.
-fn shards(whole: &Spec, day: u32, folder: &Path) -> Vec<PathBuf> {
+fn write_shards(campaign_spec: &Spec, day: u32, dir: &Path) -> Vec<PathBuf> {
     let mut files = Vec::new();
     for part in 1..=3 {
-        let spec = Spec { shard: Shard::new(part, 3).unwrap(), ..whole.clone() };
-        let path = folder.join(format!("{part}.jsonl"));
+        let spec = Spec { shard: Shard::new(part, 3).unwrap(), ..campaign_spec.clone() };
+        let path = dir.join(format!("{part}.jsonl"));
         let mut journal = Journal::create(&path).unwrap();
-        let total = spec.total().unwrap();
+        let total = spec.total_runs().unwrap();
         for task in (0..total).filter_map(|number| spec.task(number)).filter(|task| task.cell.is_some()) {
-            journal.add(&run(task.number, &task.draw.cell, task.draw.seed, day)).unwrap();
+            journal.add(&fake_run(task.number, &task.draw.cell, task.draw.seed, day)).unwrap();
         }
         let bytes = fs::read(&path).unwrap();
         if part == 2 && day.is_multiple_of(5) {
@@ -143,96 +143,115 @@ fn shards(whole: &Spec, day: u32, folder: &Path) -> Vec<PathBuf> {
 }
 
 /// Runs an earlier run again: the service of that day shows its bug, or not.
-fn replay(file: &Path, finding: &Finding, day: u32) -> Regression {
+fn fake_replay(file: &Path, finding: &Finding, day: u32) -> Regression {
     assert!(file.exists(), "{}", file.display());
-    let is_there = BUGS
-        .iter()
-        .any(|bug| bug.is_there(day) && bug.anomaly == finding.signature.anomaly && bug.families() == finding.families);
-    Regression { file: String::new(), kept: if is_there { Kept::Broken } else { Kept::Differs }, why: String::new() }
+    let is_present = BUGS.iter().any(|bug| {
+        bug.is_present(day) && bug.anomaly == finding.signature.anomaly && bug.families() == finding.families
+    });
+    Regression {
+        file: String::new(),
+        kept: if is_present { RegressionStatus::Broken } else { RegressionStatus::Differs },
+        why: String::new(),
+    }
 }
 
 /// A night's campaign, merged and compared with the last one.
-fn night(day: u32, at: &Path, last: Option<&Path>) -> Outcome {
-    let folder = at.join(format!("{day:02}"));
-    fs::create_dir(&folder).unwrap();
+fn run_nightly(day: u32, root: &Path, previous: Option<&Path>) -> Outcome {
+    let dir = root.join(format!("{day:02}"));
+    fs::create_dir(&dir).unwrap();
     let cells = NEMESES.map(|nemesis| Cell::new("store", "register", nemesis)).to_vec();
-    let whole = Spec { cells, first_seed: u64::from(day) * 1000, ..spec(1, 12) };
-    let runs = folder.join(RUNS);
-    journal::join(&shards(&whole, day, &folder), &runs).unwrap();
-    let found: Result<_, BadJournal> =
-        findings::gather(&runs, |due| Ok(due.iter().map(|one| shrunk(one, day, &folder)).collect()));
-    let mut found = found.unwrap();
-    let last = last.map(|last| Earlier::read(last).unwrap());
-    let since = last
-        .as_ref()
-        .map(|last| last.compare(&whole, &folder, &mut found, |file, finding| replay(file, finding, day)).unwrap());
-    let accepted = Accepted {
+    let campaign_spec = Spec { cells, first_seed: u64::from(day) * 1000, ..spec(1, 12) };
+    let runs = dir.join(JOURNAL_FILE);
+    journal::join(&write_shards(&campaign_spec, day, &dir), &runs).unwrap();
+    let all_findings: Result<_, JournalError> =
+        findings::gather(&runs, |due| Ok(due.iter().map(|entry| fake_shrink(entry, day, &dir)).collect()));
+    let mut all_findings = all_findings.unwrap();
+    let previous = previous.map(|previous| EarlierCampaign::read(previous).unwrap());
+    let since = previous.as_ref().map(|previous| {
+        previous
+            .compare(&campaign_spec, &dir, &mut all_findings, |file, finding| fake_replay(file, finding, day))
+            .unwrap()
+    });
+    let accepted = KnownIssue {
         signature: "store/linearizable/stale-read".into(),
         under: Some(BUGS[0].families()),
         operations: None,
         reason: "next week".into(),
         until: "2999-12-31".into(),
     };
-    let accepted = if ACCEPTED.contains(&day) { vec![accepted] } else { Vec::new() };
-    let known = Known { regressions: Vec::new(), accepted };
-    let mut outcome = Outcome::of(&whole, &runs, found, known, Gaps::default()).unwrap();
+    let accepted = if ACCEPTED_DAYS.contains(&day) { vec![accepted] } else { Vec::new() };
+    let known = KnownBugs { regressions: Vec::new(), accepted };
+    let mut outcome = Outcome::from_journal(&campaign_spec, &runs, all_findings, known, Gaps::default()).unwrap();
     outcome.date = format!("2027-03-{day:02}");
     outcome.commit = None;
-    outcome.remember(since, last.as_ref());
-    fs::write(folder.join(RESULTS), outcome.json()).unwrap();
+    outcome.record_history(since, previous.as_ref());
+    fs::write(dir.join(RESULTS_FILE), outcome.to_json()).unwrap();
     outcome
 }
 
 #[test]
-fn each_morning_s_first_lines_are_true() {
-    let at = tempfile::tempdir().unwrap();
-    let (mut last, mut known, mut has_met_rare): (Option<PathBuf>, BTreeMap<String, u32>, bool) = Default::default();
-    let mut gone: BTreeMap<String, u32> = BTreeMap::new();
+fn nightly_summaries_report_changes_correctly() {
+    let root = tempfile::tempdir().unwrap();
+    let (mut previous_dir, mut first_seen_days, mut saw_carried_finding): (
+        Option<PathBuf>,
+        BTreeMap<String, u32>,
+        bool,
+    ) = Default::default();
+    let mut fixed_days: BTreeMap<String, u32> = BTreeMap::new();
     for day in 1..=30 {
-        let outcome = night(day, at.path(), last.as_deref());
+        let outcome = run_nightly(day, root.path(), previous_dir.as_deref());
         // What was seen stays known until it is mended, whether a seed shows it or not.
-        let seen: BTreeSet<String> = outcome.findings.iter().filter(|one| one.runs > 0).map(Finding::title).collect();
-        let there: BTreeSet<String> = BUGS.iter().filter(|bug| bug.is_there(day)).map(Bug::title).collect();
-        assert!(seen.is_subset(&there), "{day}: {seen:?}, of {there:?}");
-        let frequent = BUGS.iter().filter(|bug| bug.is_there(day) && bug.percent > 10).map(Bug::title);
-        assert!(frequent.into_iter().all(|title| seen.contains(&title)), "{day}: {seen:?}");
-        let on = |day: &u32| format!("2027-03-{day:02}");
-        let line = |name: &str, then: &str, all: Vec<String>| match all.len() {
-            0 => format!("{name:<8} none{then}"),
-            number => format!("{name:<8} {number}{then}: {}", all.join("; ")),
+        let observed_titles: BTreeSet<String> =
+            outcome.findings.iter().filter(|entry| entry.runs > 0).map(Finding::title).collect();
+        let present_titles: BTreeSet<String> = BUGS.iter().filter(|bug| bug.is_present(day)).map(Bug::title).collect();
+        assert!(observed_titles.is_subset(&present_titles), "{day}: {observed_titles:?}, of {present_titles:?}");
+        let frequent_titles = BUGS.iter().filter(|bug| bug.is_present(day) && bug.percent > 10).map(Bug::title);
+        assert!(
+            frequent_titles.into_iter().all(|title| observed_titles.contains(&title)),
+            "{day}: {observed_titles:?}"
+        );
+        let date_of = |day: &u32| format!("2027-03-{day:02}");
+        let line = |name: &str, since_suffix: &str, titles: Vec<String>| match titles.len() {
+            0 => format!("{name:<8} none{since_suffix}"),
+            number => format!("{name:<8} {number}{since_suffix}: {}", titles.join("; ")),
         };
-        if last.is_some() {
+        if previous_dir.is_some() {
             let order: Vec<String> = outcome.findings.iter().map(Finding::title).collect();
-            let new = order.iter().filter(|title| !known.contains_key(*title)).map(|title| match gone.get(title) {
-                Some(day) => format!("{title} (reappeared after a fix on {})", on(day)),
-                None => title.clone(),
+            let new_titles = order.iter().filter(|title| !first_seen_days.contains_key(*title)).map(|title| {
+                match fixed_days.get(title) {
+                    Some(day) => format!("{title} (reappeared after a fix on {})", date_of(day)),
+                    None => title.clone(),
+                }
             });
-            let still = order.iter().filter_map(|title| Some(format!("{title} (since {})", on(known.get(title)?))));
-            let mended: Vec<String> = known.keys().filter(|title| !there.contains(*title)).cloned().collect();
-            let then = format!(" since {}, netsplit 0.0.0", on(&(day - 1)));
-            let truth = [
-                line("new", &then, new.collect()),
-                line("ongoing", "", still.collect()),
-                line("fixed", "", mended.clone()),
+            let ongoing_titles = order
+                .iter()
+                .filter_map(|title| Some(format!("{title} (since {})", date_of(first_seen_days.get(title)?))));
+            let fixed_titles: Vec<String> =
+                first_seen_days.keys().filter(|title| !present_titles.contains(*title)).cloned().collect();
+            let since_suffix = format!(" since {}, netsplit 0.0.0", date_of(&(day - 1)));
+            let expected = [
+                line("new", &since_suffix, new_titles.collect()),
+                line("ongoing", "", ongoing_titles.collect()),
+                line("fixed", "", fixed_titles.clone()),
             ];
-            assert_eq!(summary::changes(&outcome), truth, "on day {day}");
-            for title in mended {
-                known.remove(&title);
-                gone.insert(title, day);
+            assert_eq!(summary::change_lines(&outcome), expected, "on day {day}");
+            for title in fixed_titles {
+                first_seen_days.remove(&title);
+                fixed_days.insert(title, day);
             }
         }
-        for title in seen {
-            known.entry(title).or_insert(day);
+        for title in observed_titles {
+            first_seen_days.entry(title).or_insert(day);
         }
-        has_met_rare |= outcome.findings.iter().any(|one| one.runs == 0);
-        let accepted = ACCEPTED.contains(&day).then(|| BUGS[0].title());
-        let fails: BTreeSet<String> = outcome.new_findings().map(Finding::title).collect();
+        saw_carried_finding |= outcome.findings.iter().any(|entry| entry.runs == 0);
+        let accepted = ACCEPTED_DAYS.contains(&day).then(|| BUGS[0].title());
+        let failing_titles: BTreeSet<String> = outcome.new_findings().map(Finding::title).collect();
         assert!(
-            known.keys().all(|title| fails.contains(title) != (Some(title) == accepted.as_ref())),
-            "{day}: {fails:?}"
+            first_seen_days.keys().all(|title| failing_titles.contains(title) != (Some(title) == accepted.as_ref())),
+            "{day}: {failing_titles:?}"
         );
-        last = Some(at.path().join(format!("{day:02}")));
+        previous_dir = Some(root.path().join(format!("{day:02}")));
     }
-    assert!(has_met_rare, "the rare bug is carried over to nights that miss it");
-    assert_eq!(gone.len(), 3, "three bugs were fixed");
+    assert!(saw_carried_finding, "the rare bug is carried over to nights that miss it");
+    assert_eq!(fixed_days.len(), 3, "three bugs were fixed");
 }

@@ -4,12 +4,12 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use crate::plan::BadConfig;
-use crate::shrink::Failed;
+use crate::shrink::ShrinkError;
 use crate::simulate::redis_kind::NoRedis;
 
 /// Why there is no run.
 #[derive(Debug, thiserror::Error)]
-pub enum NotRun {
+pub enum SweepError {
     /// There is no such plan.
     #[error(transparent)]
     Plan(#[from] BadConfig),
@@ -18,16 +18,16 @@ pub enum NotRun {
     Redis(#[from] NoRedis),
     /// It could not be shrunk.
     #[error(transparent)]
-    Shrink(#[from] Failed),
+    Shrink(#[from] ShrinkError),
     /// Its files can't be written.
     #[error("cannot write {path}: {error}", path = .0.display(), error = .1)]
     Files(PathBuf, io::Error),
 }
 
-impl NotRun {
+impl SweepError {
     /// What is at `path` can't be written, for this reason.
-    pub fn files(path: &Path) -> impl FnOnce(io::Error) -> NotRun {
+    pub fn write_error(path: &Path) -> impl FnOnce(io::Error) -> SweepError {
         let path = path.to_owned();
-        |error| NotRun::Files(path, error)
+        |error| SweepError::Files(path, error)
     }
 }

@@ -7,21 +7,23 @@ use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 
-use super::accepted::{Accepted, Seen, State};
+use super::accepted::{KnownIssue, KnownIssueReport, KnownIssueState};
 use super::canary::Canary;
 use super::commits;
-use super::findings::{Finding, First};
-use super::journal::{self, BadJournal};
-use super::record::{Ended, RunRecord};
-use super::regressions::{Kept, Regression};
-use super::since::{Night, Since};
+use super::findings::{Finding, FirstRun};
+use super::journal::{self, JournalError};
+use super::record::{RunOutcome, RunRecord};
+use super::regressions::{Regression, RegressionStatus};
+use super::since::{CampaignDiff, HistoryEntry};
 use super::spec::{Cell, Spec};
 use super::tally::Tally;
+#[doc(hidden)]
+pub use crate::compat::in_outcome::*;
 use crate::date;
 use crate::report::count;
 
 /// What `results.json` says that it is.
-const MARK: &str = "netsplit campaign results";
+const FILE_TYPE: &str = "netsplit campaign results";
 
 /// The version of its schema.
 pub const SCHEMA: u32 = 1;
@@ -48,16 +50,16 @@ pub struct Outcome {
     /// How the canary fared.
     pub canary: CanaryOutcome,
     /// What two processes came to, for the runs that two did.
-    pub again: Again,
+    pub again: DeterminismCheck,
     /// What was found.
     pub findings: Vec<Finding>,
     /// Runs that ended without a verdict, each kind of each system once.
-    pub unfinished: Vec<Unfinished>,
+    pub unfinished: Vec<UnfinishedRuns>,
     /// What the kept capsules came to.
     pub regressions: Vec<Regression>,
     /// What became of the findings that the project has accepted.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub accepted: Vec<Seen>,
+    pub accepted: Vec<KnownIssueReport>,
     /// The day on which it ended.
     #[serde(default)]
     pub date: String,
@@ -66,10 +68,10 @@ pub struct Outcome {
     pub commit: Option<String>,
     /// What is new since an earlier campaign, if there is one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub since: Option<Since>,
+    pub since: Option<CampaignDiff>,
     /// The last thirty campaigns in a line each, this one at the end.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub nights: Vec<Night>,
+    pub nights: Vec<HistoryEntry>,
     /// How many runs of the campaign are not there.
     pub missing: u64,
     /// The shards whose folders were not merged, as `2/3`.
@@ -108,31 +110,31 @@ pub struct CanaryOutcome {
 
 impl CanaryOutcome {
     /// As a sentence.
-    pub fn describe(&self) -> Canary {
+    pub fn to_canary(&self) -> Canary {
         Canary { runs: self.runs, shown: self.shown }
     }
 }
 
 /// What two processes came to.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Again {
+pub struct DeterminismCheck {
     /// How many runs two processes did.
     pub runs: u64,
     /// Those in which they differ, the first few.
-    pub differ: Vec<First>,
+    pub differ: Vec<FirstRun>,
     /// How many they are.
     pub differing: u64,
 }
 
 /// Runs that ended without a verdict.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Unfinished {
+pub struct UnfinishedRuns {
     /// `hang`, `out-of-memory`, `abort` or `not-run`.
     pub kind: String,
     /// How many runs of the system.
     pub runs: u64,
     /// The first of them.
-    pub first: First,
+    pub first: FirstRun,
     /// What became of it.
     pub why: String,
     /// The command that does the same run.
@@ -141,11 +143,11 @@ pub struct Unfinished {
 
 /// What a project knows before a campaign begins.
 #[derive(Clone, Debug, Default)]
-pub struct Known {
+pub struct KnownBugs {
     /// What its kept capsules came to.
     pub regressions: Vec<Regression>,
     /// The findings that it has accepted for a while.
-    pub accepted: Vec<Accepted>,
+    pub accepted: Vec<KnownIssue>,
 }
 
 /// What is not there of a campaign.
@@ -158,75 +160,84 @@ pub struct Gaps {
 }
 
 /// So many runs that differ are named.
-const MOST_NAMED: usize = 10;
+const MAX_LISTED_MISMATCHES: usize = 10;
 
 /// What is counted over all runs.
-struct Sums {
+struct Totals {
     cells: BTreeMap<Cell, Tally>,
     canary: Canary,
-    again: Again,
-    unfinished: BTreeMap<(String, &'static str), Unfinished>,
+    determinism: DeterminismCheck,
+    unfinished: BTreeMap<(String, &'static str), UnfinishedRuns>,
     runs: u64,
 }
 
 impl Outcome {
     /// Of the finished runs in a file, with the findings that were gathered from them.
-    pub fn of(
+    pub fn from_journal(
         spec: &Spec,
         runs: &Path,
         findings: Vec<Finding>,
-        known: Known,
+        known: KnownBugs,
         gaps: Gaps,
-    ) -> Result<Outcome, BadJournal> {
-        let sums = Sums::of(spec, runs)?;
-        let mut all = Tally::default();
+    ) -> Result<Outcome, JournalError> {
+        let totals = Totals::from_journal(spec, runs)?;
+        let mut total_tally = Tally::default();
         let cell = |cell: &Cell| {
-            let runs = sums.cells.get(cell).copied().unwrap_or_default();
-            CellOutcome { cell: cell.clone(), runs, bound: runs.bound().filter(|_| runs.telling() > 0) }
+            let runs = totals.cells.get(cell).copied().unwrap_or_default();
+            CellOutcome {
+                cell: cell.clone(),
+                runs,
+                bound: runs.failure_rate_bound().filter(|_| runs.conclusive_runs() > 0),
+            }
         };
         let cells: Vec<CellOutcome> = spec.cells.iter().map(cell).collect();
         for cell in &cells {
-            all.add(&cell.runs);
+            total_tally.add(&cell.runs);
         }
-        let (least, most) = super::canary::interval(sums.canary.runs);
-        let Canary { runs, shown } = sums.canary;
-        let canary = CanaryOutcome { runs, shown, least, most, alive: sums.canary.is_alive() };
+        let (min_detections, max_detections) = super::canary::expected_range(totals.canary.runs);
+        let Canary { runs, shown } = totals.canary;
+        let canary =
+            CanaryOutcome { runs, shown, least: min_detections, most: max_detections, alive: totals.canary.passed() };
         // A budget that ends a campaign leaves nothing missing: that it does so is what it is for.
-        let planned = spec.own_total().filter(|_| spec.budget_seconds.is_none());
+        let planned_runs = spec.shard_runs().filter(|_| spec.budget_seconds.is_none());
         let mut outcome = Outcome {
-            what: MARK.into(),
+            what: FILE_TYPE.into(),
             schema: SCHEMA,
             campaign: spec.clone(),
             verdict: String::new(),
             exit_code: 0,
             reasons: Vec::new(),
-            runs: all,
+            runs: total_tally,
             cells,
             canary,
-            again: sums.again,
-            accepted: known.accepted.iter().map(|one| one.seen(&findings, &date::today())).collect(),
+            again: totals.determinism,
+            accepted: known
+                .accepted
+                .iter()
+                .map(|known_issue| known_issue.evaluate(&findings, &date::today()))
+                .collect(),
             findings,
-            unfinished: sums.unfinished.into_values().collect(),
+            unfinished: totals.unfinished.into_values().collect(),
             regressions: known.regressions,
             date: date::today(),
-            commit: commits::of(Path::new(".")),
+            commit: commits::current(Path::new(".")),
             since: None,
             nights: Vec::new(),
-            missing: planned.map_or(0, |planned| planned.saturating_sub(sums.runs)),
+            missing: planned_runs.map_or(0, |planned_runs| planned_runs.saturating_sub(totals.runs)),
             missing_shards: gaps.shards,
             cut_short: gaps.cut_short,
         };
-        super::verdict::decide(&mut outcome);
+        super::verdict::set_verdict(&mut outcome);
         Ok(outcome)
     }
 
     /// All but the canary's, of one system.
-    pub fn of_system(&self, system: &str) -> Tally {
-        let mut all = Tally::default();
+    pub fn tally_for_system(&self, system: &str) -> Tally {
+        let mut tally = Tally::default();
         for cell in self.cells.iter().filter(|cell| cell.cell.system == system) {
-            all.add(&cell.runs);
+            tally.add(&cell.runs);
         }
-        all
+        tally
     }
 
     /// The systems, in the order of the campaign, each once.
@@ -241,90 +252,94 @@ impl Outcome {
     }
 
     /// The accepted finding that this one is, unless it is accepted no more.
-    pub fn accepted(&self, finding: &Finding) -> Option<&Seen> {
-        self.accepted.iter().find(|one| one.state == State::Known && one.accepted.is(finding))
+    pub fn known_issue_for(&self, finding: &Finding) -> Option<&KnownIssueReport> {
+        self.accepted
+            .iter()
+            .find(|known_issue| known_issue.state == KnownIssueState::Known && known_issue.accepted.matches(finding))
     }
 
     /// The findings that a campaign fails by.
     pub fn new_findings(&self) -> impl Iterator<Item = &Finding> {
-        self.findings.iter().filter(|finding| self.accepted(finding).is_none())
+        self.findings.iter().filter(|finding| self.known_issue_for(finding).is_none())
     }
 
     /// The verdict, what it leaves out, and if it is not that of the whole campaign, of which part: `valid except for 1 known issue,
     /// shard 3/8`.
     pub fn describe(&self) -> String {
-        let known = self.accepted.iter().filter(|one| one.state == State::Known).count();
+        let known_issues = self.accepted.iter().filter(|issue| issue.state == KnownIssueState::Known).count();
         let verdict = super::verdict::label(&self.verdict);
-        let text = if self.exit_code == 0 && known > 0 {
-            format!("{verdict} except for {}", count(known, "known issue"))
+        let text = if self.exit_code == 0 && known_issues > 0 {
+            format!("{verdict} except for {}", count(known_issues, "known issue"))
         } else {
             verdict.to_owned()
         };
         let shard = self.campaign.shard;
-        if shard.is_part() { format!("{text}, shard {shard}") } else { text }
+        if shard.is_partial() { format!("{text}, shard {shard}") } else { text }
     }
 
     /// The kept capsules of which something is to be said that is no reason to fail, by what became of them.
-    pub fn remarks(&self, kept: Kept) -> impl Iterator<Item = String> {
-        let all = self.regressions.iter().filter(move |one| one.kept == kept);
-        all.map(|one| format!("regression test {}: {}", one.file, one.why))
+    pub fn regression_messages(&self, status: RegressionStatus) -> impl Iterator<Item = String> {
+        let matching = self.regressions.iter().filter(move |regression| regression.kept == status);
+        matching.map(|regression| format!("regression test {}: {}", regression.file, regression.why))
     }
 
     /// What is to be said of kept capsules since they say nothing of the present state.
     pub fn warnings(&self) -> impl Iterator<Item = String> {
-        [Kept::Unreached, Kept::Skipped].into_iter().flat_map(|kept| self.remarks(kept))
+        [RegressionStatus::Unreached, RegressionStatus::Skipped]
+            .into_iter()
+            .flat_map(|status| self.regression_messages(status))
     }
 
     /// As the text of `results.json`.
-    pub fn json(&self) -> String {
+    pub fn to_json(&self) -> String {
         crate::untrusted::pretty_json(self)
     }
 }
 
-impl Sums {
-    fn of(spec: &Spec, runs: &Path) -> Result<Sums, BadJournal> {
-        let mut sums = Sums {
+impl Totals {
+    fn from_journal(spec: &Spec, journal_path: &Path) -> Result<Totals, JournalError> {
+        let mut totals = Totals {
             cells: BTreeMap::new(),
             canary: Canary { runs: 0, shown: 0 },
-            again: Again::default(),
+            determinism: DeterminismCheck::default(),
             unfinished: BTreeMap::new(),
             runs: 0,
         };
-        for record in journal::records(runs)? {
-            sums.add(spec, record?);
+        for record in journal::records(journal_path)? {
+            totals.add(spec, record?);
         }
-        Ok(sums)
+        Ok(totals)
     }
 
     fn add(&mut self, spec: &Spec, record: RunRecord) {
         let RunRecord { number, canary, cell, seed, ended } = record;
-        let first = First { number, cell: cell.clone(), seed };
+        let run_id = FirstRun { number, cell: cell.clone(), seed };
         self.runs += 1;
-        if let Some(kind) = ended.kind() {
-            let draw = if canary { super::canary::draw(seed) } else { spec.draw(&cell, seed) };
-            let one = || Unfinished {
+        if let Some(kind) = ended.failure_kind() {
+            let draw = if canary { super::canary::run_params(seed) } else { spec.run_params(&cell, seed) };
+            let new_group = || UnfinishedRuns {
                 kind: kind.into(),
                 runs: 0,
-                first: first.clone(),
+                first: run_id.clone(),
                 why: ended.to_string(),
                 command: draw.command(),
             };
-            self.unfinished.entry((cell.system.clone(), kind)).or_insert_with(one).runs += 1;
+            self.unfinished.entry((cell.system.clone(), kind)).or_insert_with(new_group).runs += 1;
         }
         if canary {
             self.canary.runs += 1;
         } else {
-            self.cells.entry(cell).or_default().count(&ended);
+            self.cells.entry(cell).or_default().add_run(&ended);
         }
-        let Ended::Judged(numbers) = ended else { return };
-        if canary && numbers.found.iter().any(|found| super::canary::is_shown_by(&found.anomaly)) {
+        let RunOutcome::Judged(summary) = ended else { return };
+        if canary && summary.found.iter().any(|finding| super::canary::is_canary_anomaly(&finding.anomaly)) {
             self.canary.shown += 1;
         }
-        self.again.runs += u64::from(numbers.again.is_some());
-        if numbers.differs() {
-            self.again.differing += 1;
-            if self.again.differ.len() < MOST_NAMED {
-                self.again.differ.push(first);
+        self.determinism.runs += u64::from(summary.again.is_some());
+        if summary.has_digest_mismatch() {
+            self.determinism.differing += 1;
+            if self.determinism.differ.len() < MAX_LISTED_MISMATCHES {
+                self.determinism.differ.push(run_id);
             }
         }
     }

@@ -5,25 +5,27 @@ use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 
-use super::record::Numbers;
+use super::record::RunSummary;
 use super::regressions::Regression;
-use super::spec::Draw;
+use super::spec::RunParams;
+#[doc(hidden)]
+pub use crate::compat::in_protocol::*;
 use crate::judge::signature::Signature;
 use crate::shrink::Size;
 
 /// What a line of ours begins with.
-const MARK: &str = "netsplit campaign-worker: ";
+const LINE_PREFIX: &str = "netsplit campaign-worker: ";
 
 /// What a worker is asked for.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Request {
     /// A run, of which the numbers are wanted.
-    Run(Draw),
+    Run(RunParams),
     /// The canary's run of a seed.
     Canary(u64),
     /// The smallest run that shows what this one shows.
-    Shrink(Shrink),
+    Shrink(ShrinkRequest),
     /// What a kept capsule comes to, with so many runs at a time.
     Replay(PathBuf, usize),
     /// The same of a capsule that shows this.
@@ -32,9 +34,9 @@ pub enum Request {
 
 /// A search for the smallest run.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Shrink {
+pub struct ShrinkRequest {
     /// The run that it begins with.
-    pub draw: Draw,
+    pub draw: RunParams,
     /// Whether it begins with the same run without its faults.
     pub without_faults: bool,
     /// What that shows.
@@ -56,9 +58,9 @@ pub enum Reply {
     /// Not yet, but it goes on.
     Alive,
     /// The numbers of a run.
-    Ran(Numbers),
+    Ran(RunSummary),
     /// Where a search ended.
-    Shrunk(Shrunk),
+    Shrunk(ShrinkSummary),
     /// What became of a kept capsule.
     Kept(Regression),
     /// It can't be done.
@@ -67,14 +69,14 @@ pub enum Reply {
 
 /// A search that ended; its files are written.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Shrunk {
+pub struct ShrinkSummary {
     /// The families of the faults that are left.
     pub families: BTreeSet<String>,
     /// What the first operation asks that can't be explained, if there is one: `read`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub culprit: Option<String>,
     /// The sizes before and after.
-    pub sizes: (Sizes, Sizes),
+    pub sizes: (PlanSize, PlanSize),
     /// Whether it is known that nothing more can be left out.
     pub is_minimal: bool,
     /// The evidence in one line.
@@ -85,7 +87,7 @@ pub struct Shrunk {
 
 /// How large a plan is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Sizes {
+pub struct PlanSize {
     /// Faults.
     pub faults: usize,
     /// Operations of the clients.
@@ -96,9 +98,9 @@ pub struct Sizes {
     pub length_ms: u64,
 }
 
-impl From<Size> for Sizes {
-    fn from(size: Size) -> Sizes {
-        Sizes {
+impl From<Size> for PlanSize {
+    fn from(size: Size) -> PlanSize {
+        PlanSize {
             faults: size.faults,
             operations: size.operations,
             nodes: size.nodes,
@@ -108,17 +110,17 @@ impl From<Size> for Sizes {
 }
 
 /// As a line, which begins on a line of its own whatever was printed before.
-pub(super) fn line(message: &impl Serialize) -> String {
-    format!("\n{MARK}{}\n", serde_json::to_string(message).expect("our types have a JSON form"))
+pub(super) fn encode_line(message: &impl Serialize) -> String {
+    format!("\n{LINE_PREFIX}{}\n", serde_json::to_string(message).expect("our types have a JSON form"))
 }
 
 /// The reply in a line, if it is one of ours. Whoever waits for one that was cut off, or is of another version, must hear of it.
-pub(super) fn reply(line: &str) -> Option<Reply> {
-    let reply = serde_json::from_str(line.trim_end().strip_prefix(MARK)?);
+pub(super) fn parse_reply(line: &str) -> Option<Reply> {
+    let reply = serde_json::from_str(line.trim_end().strip_prefix(LINE_PREFIX)?);
     Some(reply.unwrap_or_else(|error| Reply::Failed(format!("cannot parse the response of a worker process: {error}"))))
 }
 
 /// The request in a line, if it is one of ours.
-pub(super) fn request(line: &str) -> Option<Request> {
-    serde_json::from_str(line.trim_end().strip_prefix(MARK)?).ok()
+pub(super) fn parse_request(line: &str) -> Option<Request> {
+    serde_json::from_str(line.trim_end().strip_prefix(LINE_PREFIX)?).ok()
 }

@@ -4,17 +4,17 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::CampaignError;
-use super::accepted::Accepted;
-use super::clock::Clock;
+use super::accepted::KnownIssue;
+use super::clock::BudgetClock;
 use super::findings::Finding;
-use super::finish::Finish;
-use super::folder::{self, Begun, RUNS};
+use super::finish::Finalizer;
+use super::folder::{self, JOURNAL_FILE, OpenJournal};
 use super::lock::lock;
-use super::outcome::{Gaps, Known, Outcome};
+use super::outcome::{Gaps, KnownBugs, Outcome};
 use super::pool::Pool;
 use super::record::RunRecord;
-use super::regressions::{self, Kept, Regression};
-use super::since::Earlier;
+use super::regressions::{self, Regression, RegressionStatus};
+use super::since::EarlierCampaign;
 use super::spec::Spec;
 use crate::capsule;
 use crate::jobs::Jobs;
@@ -48,7 +48,7 @@ pub struct Campaign {
     /// The folder of the kept capsules, which the first shard replays before anything else.
     pub regressions: Option<PathBuf>,
     /// The findings that the project has accepted for a while.
-    pub accepted: Vec<Accepted>,
+    pub accepted: Vec<KnownIssue>,
     /// Whether it goes on with what is in its folder.
     pub resume: bool,
 }
@@ -73,20 +73,20 @@ pub enum Event<'a> {
 }
 
 /// What became of a number.
-enum Turn {
+enum TaskResult {
     /// It is another shard's.
-    NotOwn,
+    OtherShard,
     /// It was run.
-    Ran(Box<RunRecord>),
+    Completed(Box<RunRecord>),
     /// The budget is spent, or it was stopped.
-    Over,
+    Stopped,
 }
 
 impl Campaign {
     /// Does all of it. The runs are done in processes of their own, which are this program again: its `main` must be
     /// `netsplit::main`, or begin with [`super::serve::serve_if_worker`].
-    pub fn run(&self, jobs: &Jobs<'_>, watch: &mut dyn FnMut(Event<'_>)) -> Result<Outcome, CampaignError> {
-        self.run_since(None, jobs, watch)
+    pub fn run(&self, jobs: &Jobs<'_>, on_event: &mut dyn FnMut(Event<'_>)) -> Result<Outcome, CampaignError> {
+        self.run_since(None, jobs, on_event)
     }
 
     /// The same, and says what is new since the campaign in the folder `since`; since the last one in the same place, if none is named.
@@ -94,101 +94,107 @@ impl Campaign {
         &self,
         since: Option<&Path>,
         jobs: &Jobs<'_>,
-        watch: &mut dyn FnMut(Event<'_>),
+        on_event: &mut dyn FnMut(Event<'_>),
     ) -> Result<Outcome, CampaignError> {
-        let Campaign { spec, folder, .. } = self;
-        let since = since.map(Earlier::read).transpose()?;
-        let clock = Clock::new(spec);
-        let _lock = lock(folder)?;
-        let begun = if self.resume { folder::resume(folder, spec)? } else { folder::begin(folder, spec)? };
-        watch(Event::Begins(begun.done));
+        let Campaign { spec, folder: dir, .. } = self;
+        let since = since.map(EarlierCampaign::read).transpose()?;
+        let clock = BudgetClock::new(spec);
+        let _lock = lock(dir)?;
+        let progress = if self.resume { folder::resume(dir, spec)? } else { folder::begin(dir, spec)? };
+        on_event(Event::Begins(progress.completed_runs));
         // One machine replays the kept capsules: that of the first shard.
-        let kept = self.regressions.as_deref().filter(|_| spec.shard.part() == 1);
-        let kept = kept.map(|kept| replayed(kept, spec, &clock, jobs, watch)).transpose()?;
-        let interrupted = conduct(spec, begun, &folder.join(RUNS), &clock, jobs, watch)?;
-        let known = Known { regressions: kept.unwrap_or_default(), accepted: self.accepted.clone() };
-        let finish = Finish { spec, folder, others: &[], jobs, clock: &clock, since, interrupted };
-        finish.run(known, Gaps::default(), watch)
+        let regressions = self.regressions.as_deref().filter(|_| spec.shard.index() == 1);
+        let regressions = regressions
+            .map(|regressions| run_regression_tests(regressions, spec, &clock, jobs, on_event))
+            .transpose()?;
+        let interrupted = execute_runs(spec, progress, &dir.join(JOURNAL_FILE), &clock, jobs, on_event)?;
+        let known = KnownBugs { regressions: regressions.unwrap_or_default(), accepted: self.accepted.clone() };
+        let finish = Finalizer { spec, dir, shard_dirs: &[], jobs, clock: &clock, baseline: since, interrupted };
+        finish.run(known, Gaps::default(), on_event)
     }
 }
 
-fn replayed(
-    folder: &Path,
+fn run_regression_tests(
+    dir: &Path,
     spec: &Spec,
-    clock: &Clock,
+    clock: &BudgetClock,
     jobs: &Jobs<'_>,
-    watch: &mut dyn FnMut(Event<'_>),
+    on_event: &mut dyn FnMut(Event<'_>),
 ) -> Result<Vec<Regression>, CampaignError> {
-    let files = regressions::capsules(folder)
-        .map_err(|error| CampaignError::Unusable(format!("{}: {error}", folder.display())))?;
-    let stop = || (jobs.stop)() || clock.ends_kept();
-    let pool = Pool::new(spec.limits, &stop);
-    watch(Event::Replays(folder, files.len()));
+    let files = regressions::list_capsules(dir)
+        .map_err(|error| CampaignError::Unusable(format!("{}: {error}", dir.display())))?;
+    let should_stop = || (jobs.stop)() || clock.should_stop_regressions();
+    let pool = Pool::new(spec.limits, &should_stop);
+    on_event(Event::Replays(dir, files.len()));
     let replay = |file: &PathBuf| {
-        let one = of_this_campaign(spec, file, pool.replay(file, jobs.at_a_time));
-        watch(Event::Replayed(file, &one));
-        one
+        let regression = skip_if_unrelated(spec, file, pool.replay(file, jobs.at_a_time));
+        on_event(Event::Replayed(file, &regression));
+        regression
     };
     Ok(files.iter().map(replay).collect())
 }
 
 /// What can't be run, and is of a service that this campaign does not test, is for the campaign that does.
-fn of_this_campaign(spec: &Spec, file: &Path, one: Regression) -> Regression {
-    match capsule::names(file) {
-        Some((system, _)) if one.kept == Kept::Stale && spec.cells.iter().all(|cell| cell.system != system) => {
+fn skip_if_unrelated(spec: &Spec, file: &Path, regression: Regression) -> Regression {
+    match capsule::read_system_and_workload(file) {
+        Some((system, _))
+            if regression.kept == RegressionStatus::Stale && spec.cells.iter().all(|cell| cell.system != system) =>
+        {
             let why = format!(
                 "this campaign does not test `{}`, and the capsule cannot run here: {}",
                 system.escape_debug(),
-                one.why
+                regression.why
             );
-            Regression { kept: Kept::Skipped, why, ..one }
+            Regression { kept: RegressionStatus::Skipped, why, ..regression }
         }
-        _ => one,
+        _ => regression,
     }
 }
 
 /// Does the runs that are missing, several at a time, each written when it and all before it have ended. What is returned says how far
 /// it came if it was stopped.
-fn conduct(
+fn execute_runs(
     spec: &Spec,
-    Begun { mut journal, mut done, next }: Begun,
-    runs: &Path,
-    clock: &Clock,
+    OpenJournal { mut journal, completed_runs: mut done, next_run: next }: OpenJournal,
+    journal_path: &Path,
+    clock: &BudgetClock,
     jobs: &Jobs<'_>,
-    watch: &mut dyn FnMut(Event<'_>),
+    on_event: &mut dyn FnMut(Event<'_>),
 ) -> Result<Option<String>, CampaignError> {
-    let stop = || (jobs.stop)() || clock.is_over();
-    let pool = Pool::new(spec.limits, &stop);
+    let should_stop = || (jobs.stop)() || clock.is_expired();
+    let pool = Pool::new(spec.limits, &should_stop);
     // Of what was there before it is not known whether anything was found.
     let has_findings = AtomicBool::new(done > 0);
-    let (mut ended, mut failure) = (false, None);
-    jobs.in_order(
-        next..spec.total().unwrap_or(u64::MAX),
+    let (mut is_stopped, mut write_error) = (false, None);
+    jobs.for_each_ordered(
+        next..spec.total_runs().unwrap_or(u64::MAX),
         |number| match spec.task(number) {
-            _ if clock.ends_runs(has_findings.load(Ordering::Relaxed)) => Turn::Over,
-            Some(task) => pool.record(&task).map_or(Turn::Over, |record| Turn::Ran(Box::new(record))),
-            None => Turn::NotOwn,
+            _ if clock.should_stop_runs(has_findings.load(Ordering::Relaxed)) => TaskResult::Stopped,
+            Some(task) => {
+                pool.execute(&task).map_or(TaskResult::Stopped, |record| TaskResult::Completed(Box::new(record)))
+            }
+            None => TaskResult::OtherShard,
         },
-        |_, step| {
-            match step {
-                Turn::NotOwn => {}
-                Turn::Over => ended = true,
+        |_, result| {
+            match result {
+                TaskResult::OtherShard => {}
+                TaskResult::Stopped => is_stopped = true,
                 // What ended after the budget did is not written: no run before it is left out.
                 // Nor is what ended after a run that could not be written.
-                Turn::Ran(_) if ended || failure.is_some() => {}
-                Turn::Ran(record) => {
-                    failure = journal.add(&record).err();
+                TaskResult::Completed(_) if is_stopped || write_error.is_some() => {}
+                TaskResult::Completed(record) => {
+                    write_error = journal.add(&record).err();
                     done += 1;
                     has_findings.fetch_or(record.has_finding(), Ordering::Relaxed);
-                    watch(Event::Ran(&record));
+                    on_event(Event::Ran(&record));
                 }
             }
-            !ended && failure.is_none()
+            !is_stopped && write_error.is_none()
         },
     );
-    match failure {
-        Some(error) => Err(CampaignError::Files(runs.into(), error)),
-        None if (jobs.stop)() && spec.own_total().is_none_or(|own| done < own) => {
+    match write_error {
+        Some(error) => Err(CampaignError::Files(journal_path.into(), error)),
+        None if (jobs.stop)() && spec.shard_runs().is_none_or(|shard_total| done < shard_total) => {
             Ok(Some(format!("interrupted after {done} completed runs")))
         }
         None => Ok(None),

@@ -5,10 +5,10 @@ use std::sync::mpsc;
 use std::time::{Duration, Instant};
 
 use super::canary;
-use super::protocol::{self, Reply, Request, Shrink, Shrunk};
-use super::record::{self, Numbers};
+use super::protocol::{self, Reply, Request, ShrinkRequest, ShrinkSummary};
+use super::record::{self, RunSummary};
 use super::regressions;
-use super::spec::Draw;
+use super::spec::RunParams;
 use super::worker::COMMAND;
 use crate::capsule;
 use crate::cluster::ProgramCluster;
@@ -31,12 +31,12 @@ pub fn serve(registry: &Registry) -> ! {
     // An interrupt reaches every process of a terminal; this one ends when its parent is done with it. Without a handler the run
     // under way is lost, and the parent says so.
     drop(ctrlc::set_handler(|| ()));
-    outlive_termination();
+    ignore_sigterm();
     let (sender, requests) = mpsc::channel();
     std::thread::spawn(move || {
         for line in io::stdin().lines() {
             let Ok(line) = line else { break };
-            if let Some(request) = protocol::request(&line)
+            if let Some(request) = protocol::parse_request(&line)
                 && sender.send(request).is_err()
             {
                 break;
@@ -47,97 +47,103 @@ pub fn serve(registry: &Registry) -> ! {
     });
     for request in requests {
         let reply = match request {
-            Request::Run(draw) => drawn(&draw, registry).and_then(ran),
-            Request::Canary(seed) => trial(canary::case(seed)).map(|trial| Reply::Ran(Numbers::of(&trial))),
-            Request::Shrink(shrink) => smallest(&shrink, registry).map(Reply::Shrunk),
+            Request::Run(draw) => generate_case(&draw, registry).and_then(run_and_summarize),
+            Request::Canary(seed) => {
+                run_case(canary::case(seed)).map(|trial| Reply::Ran(RunSummary::from_trial(&trial)))
+            }
+            Request::Shrink(shrink) => shrink_run(&shrink, registry).map(Reply::Shrunk),
             Request::Replay(file, jobs) => {
-                Ok(Reply::Kept(regressions::replay(&file, registry, jobs, &|| say(&Reply::Alive))))
+                Ok(Reply::Kept(regressions::replay(&file, registry, jobs, &|| send_reply(&Reply::Alive))))
             }
             Request::ReplayFor(file, signature, jobs) => {
-                let alive = || say(&Reply::Alive);
-                Ok(Reply::Kept(regressions::replay_for(&file, Some(signature), registry, jobs, &alive)))
+                let heartbeat = || send_reply(&Reply::Alive);
+                Ok(Reply::Kept(regressions::replay_for(&file, Some(signature), registry, jobs, &heartbeat)))
             }
         };
-        say(&reply.unwrap_or_else(Reply::Failed));
+        send_reply(&reply.unwrap_or_else(Reply::Failed));
     }
     std::process::exit(0);
 }
 
 /// A CI that cancels a job tells every process of it to terminate.
-fn outlive_termination() {
+fn ignore_sigterm() {
     #[cfg(unix)]
     if let Ok(runtime) = tokio::runtime::Builder::new_current_thread().enable_io().build() {
-        let _inside = runtime.enter();
+        let _guard = runtime.enter();
         // What is listened for once ends this process no more.
         drop(tokio::signal::unix::signal(tokio::signal::unix::SignalKind::terminate()));
     }
 }
 
-fn say(reply: &Reply) {
+fn send_reply(reply: &Reply) {
     let mut output = io::stdout().lock();
-    let written = output.write_all(protocol::line(reply).as_bytes()).and_then(|()| output.flush());
-    if written.is_err() {
+    let write_result = output.write_all(protocol::encode_line(reply).as_bytes()).and_then(|()| output.flush());
+    if write_result.is_err() {
         std::process::exit(0);
     }
 }
 
-fn drawn(draw: &Draw, registry: &Registry) -> Result<Case, String> {
+fn generate_case(draw: &RunParams, registry: &Registry) -> Result<Case, String> {
     // Whoever started this process has chosen what it runs.
     draw.cluster.iter().for_each(ProgramCluster::allow);
     draw.case(registry).map_err(|error| error.to_string())
 }
 
-fn trial(case: Case) -> Result<Trial, String> {
-    Trial::of(case).map_err(|error| error.to_string())
+fn run_case(case: Case) -> Result<Trial, String> {
+    Trial::run(case).map_err(|error| error.to_string())
 }
 
 /// The numbers of a run. What it found is looked for in the same run without faults, too: what needs none is another bug than one that
 /// does, and faults would hide it.
-fn ran(case: Case) -> Result<Reply, String> {
-    let trial = trial(case)?;
-    let mut numbers = Numbers::of(&trial);
-    if !numbers.found.is_empty()
-        && let Some(calm) = record::without_faults(&trial.case)
+fn run_and_summarize(case: Case) -> Result<Reply, String> {
+    let trial = run_case(case)?;
+    let mut summary = RunSummary::from_trial(&trial);
+    if !summary.found.is_empty()
+        && let Some(fault_free) = record::without_faults(&trial.case)
     {
-        say(&Reply::Alive);
-        let shown = self::trial(calm).map(|calm| calm.signatures()).unwrap_or_default();
-        for found in &mut numbers.found {
-            found.without_faults = shown.contains(&found.signature(trial.case.system.name));
+        send_reply(&Reply::Alive);
+        let fault_free_signatures =
+            self::run_case(fault_free).map(|fault_free| fault_free.signatures()).unwrap_or_default();
+        for finding in &mut summary.found {
+            finding.without_faults = fault_free_signatures.contains(&finding.signature(trial.case.system.name));
         }
     }
-    Ok(Reply::Ran(numbers))
+    Ok(Reply::Ran(summary))
 }
 
-fn smallest(request: &Shrink, registry: &Registry) -> Result<Shrunk, String> {
-    let case = drawn(&request.draw, registry)?;
-    let calm = if request.without_faults { record::without_faults(&case) } else { None };
-    let trial = trial(calm.unwrap_or(case))?;
-    let before = Size::of(&trial.case);
-    let began = now();
-    let alive = || {
-        say(&Reply::Alive);
-        request.most_ms.is_some_and(|most| began.elapsed() >= Duration::from_millis(most))
+fn shrink_run(request: &ShrinkRequest, registry: &Registry) -> Result<ShrinkSummary, String> {
+    let case = generate_case(&request.draw, registry)?;
+    let fault_free = if request.without_faults { record::without_faults(&case) } else { None };
+    let trial = run_case(fault_free.unwrap_or(case))?;
+    let original_size = Size::from_plan(&trial.case);
+    let start_time = now();
+    let heartbeat_and_check_timeout = || {
+        send_reply(&Reply::Alive);
+        request.most_ms.is_some_and(|timeout_ms| start_time.elapsed() >= Duration::from_millis(timeout_ms))
     };
-    let shrunk = counterexamples::smallest(trial, &request.signature, request.most, &alive);
+    let shrunk = counterexamples::shrink_bounded(trial, &request.signature, request.most, &heartbeat_and_check_timeout);
     let shrunk = shrunk.map_err(|error| error.to_string())?;
     let files = shrunk.trial.files(&request.name, None, None);
-    let written = files.and_then(|files| capsule::write(&request.folder, &files));
-    written.map_err(|error| format!("cannot write {}: {error}", request.folder.display()))?;
+    let write_result = files.and_then(|files| capsule::write(&request.folder, &files));
+    write_result.map_err(|error| format!("cannot write {}: {error}", request.folder.display()))?;
     let signature = &request.signature;
     let mut evidence = shrunk.trial.results.evidence();
-    let shown = evidence.find(|(checker, one)| *checker == signature.checker && one.anomaly == signature.anomaly);
-    let stuck = || shrunk.trial.results.stuck.first().map(ToString::to_string).unwrap_or_default();
-    Ok(Shrunk {
-        families: record::families(&shrunk.trial.case),
-        culprit: record::culprit(&shrunk.trial, signature),
-        sizes: (before.into(), Size::of(&shrunk.trial.case).into()),
+    let matching_evidence =
+        evidence.find(|(checker, candidate)| *checker == signature.checker && candidate.anomaly == signature.anomaly);
+    let liveness_summary = || shrunk.trial.results.stuck.first().map(ToString::to_string).unwrap_or_default();
+    Ok(ShrinkSummary {
+        families: record::fault_families(&shrunk.trial.case),
+        culprit: record::culprit_function(&shrunk.trial, signature),
+        sizes: (original_size.into(), Size::from_plan(&shrunk.trial.case).into()),
         is_minimal: shrunk.is_minimal,
-        summary: fitted(&shown.map_or_else(stuck, |(_, evidence)| evidence.summary.clone())),
-        steps: shown
+        summary: truncate_text(
+            &matching_evidence.map_or_else(liveness_summary, |(_, evidence)| evidence.summary.clone()),
+        ),
+        steps: matching_evidence
             .iter()
             .flat_map(|(_, evidence)| &evidence.steps)
-            .take(MOST_STEPS)
-            .map(|step| fitted(step))
+            .take(MAX_STEPS)
+            .map(|step| truncate_text(step))
             .collect(),
     })
 }
@@ -148,11 +154,11 @@ fn now() -> Instant {
 }
 
 /// A line to the campaign has room for so much: what an answer of the system holds may be megabytes, and its run's files have all of it.
-const MOST_STEPS: usize = 100;
-const LONGEST_TEXT: usize = 1000;
+const MAX_STEPS: usize = 100;
+const MAX_TEXT_CHARS: usize = 1000;
 
-fn fitted(text: &str) -> String {
-    match text.char_indices().nth(LONGEST_TEXT) {
+fn truncate_text(text: &str) -> String {
+    match text.char_indices().nth(MAX_TEXT_CHARS) {
         Some((end, _)) => format!("{}…", &text[..end]),
         None => text.to_owned(),
     }
@@ -161,20 +167,20 @@ fn fitted(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::worker::LONGEST_LINE_BYTES;
+    use crate::worker::MAX_LINE_BYTES;
 
     #[test]
-    fn what_was_found_fits_into_a_line_however_long_the_answers_are() {
-        let long = "ü".repeat(1 << 20);
-        let steps = (0..MOST_STEPS).map(|_| fitted(&long)).collect();
-        let size = protocol::Sizes { faults: 1, operations: 1, nodes: 1, length_ms: 1 };
+    fn shrink_summary_fits_in_one_line_despite_long_responses() {
+        let long_text = "ü".repeat(1 << 20);
+        let steps = (0..MAX_STEPS).map(|_| truncate_text(&long_text)).collect();
+        let size = protocol::PlanSize { faults: 1, operations: 1, nodes: 1, length_ms: 1 };
         let (families, sizes) = (std::collections::BTreeSet::new(), (size, size));
-        let (culprit, summary) = (None, fitted(&long));
-        let shrunk = Shrunk { families, culprit, sizes, is_minimal: true, summary, steps };
-        let line = protocol::line(&Reply::Shrunk(shrunk));
-        assert!((line.len() as u64) < LONGEST_LINE_BYTES);
-        assert!(matches!(protocol::reply(line.trim_start()), Some(Reply::Shrunk(_))));
-        let cut = &line.trim_start()[..100];
-        assert!(matches!(protocol::reply(cut), Some(Reply::Failed(_))), "a truncated response is an error");
+        let (culprit, summary) = (None, truncate_text(&long_text));
+        let shrunk = ShrinkSummary { families, culprit, sizes, is_minimal: true, summary, steps };
+        let line = protocol::encode_line(&Reply::Shrunk(shrunk));
+        assert!((line.len() as u64) < MAX_LINE_BYTES);
+        assert!(matches!(protocol::parse_reply(line.trim_start()), Some(Reply::Shrunk(_))));
+        let truncated = &line.trim_start()[..100];
+        assert!(matches!(protocol::parse_reply(truncated), Some(Reply::Failed(_))), "a truncated response is an error");
     }
 }

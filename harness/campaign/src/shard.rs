@@ -3,19 +3,21 @@
 use std::fmt;
 use std::str::FromStr;
 
+#[doc(hidden)]
+pub use crate::compat::in_shard::*;
 use serde::{Deserialize, Serialize};
 
 /// The most machines that can share a campaign.
-const MOST: u64 = 10_000;
+const MAX_SHARDS: u64 = 10_000;
 
 /// The variables of GitLab: the number of a job, how many there are, and what the first one's is.
-const GITLAB: (&str, &str, u64) = ("CI_NODE_INDEX", "CI_NODE_TOTAL", 1);
+const GITLAB_VARS: (&str, &str, u64) = ("CI_NODE_INDEX", "CI_NODE_TOTAL", 1);
 
 /// The name of the present job if it is one of a `parallel: matrix` of GitLab's. GitLab numbers these as it does the parts of
 /// `parallel: 5`, but each has other variables and is to do all of its work. Only the name tells them apart: `test: [a, b]`
 /// and `test 1/5`.
-pub fn matrix_job(read: impl Fn(&str) -> Option<String>) -> Option<String> {
-    let (index, total, name) = (read(GITLAB.0)?, read(GITLAB.1)?, read("CI_JOB_NAME")?);
+pub fn gitlab_matrix_job(get_env: impl Fn(&str) -> Option<String>) -> Option<String> {
+    let (index, total, name) = (get_env(GITLAB_VARS.0)?, get_env(GITLAB_VARS.1)?, get_env("CI_JOB_NAME")?);
     (!name.ends_with(&format!(" {}/{}", index.trim(), total.trim()))).then_some(name)
 }
 
@@ -59,43 +61,43 @@ impl FromStr for Shard {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Shard, String> {
-        let parts = text.split_once('/').and_then(|(part, of)| Some((part.parse().ok()?, of.parse().ok()?)));
+        let parts = text.split_once('/').and_then(|(index, count)| Some((index.parse().ok()?, count.parse().ok()?)));
         match parts {
-            Some((part, of)) => Shard::new(part, of),
+            Some((index, count)) => Shard::new(index, count),
             None => Err(format!("invalid shard `{text}`; write 3/8 for the third of eight shards")),
         }
     }
 }
 
 impl Shard {
-    /// The `part` of `of`, counted from 1.
-    pub fn new(part: u64, of: u64) -> Result<Shard, String> {
-        if of > MOST {
-            return Err(format!("too many shards: {of} (the maximum is {MOST})"));
+    /// The `index` of `count`, counted from 1.
+    pub fn new(index: u64, count: u64) -> Result<Shard, String> {
+        if count > MAX_SHARDS {
+            return Err(format!("too many shards: {count} (the maximum is {MAX_SHARDS})"));
         }
-        if part < 1 || part > of {
-            return Err(format!("shard {part}/{of} is out of range; shards are numbered from 1 to {of}"));
+        if index < 1 || index > count {
+            return Err(format!("shard {index}/{count} is out of range; shards are numbered from 1 to {count}"));
         }
-        Ok(Shard { part, of })
+        Ok(Shard { part: index, of: count })
     }
 
     /// Which one it is, from 1.
-    pub fn part(self) -> u64 {
+    pub fn index(self) -> u64 {
         self.part
     }
 
     /// How many there are.
-    pub fn of(self) -> u64 {
+    pub fn count(self) -> u64 {
         self.of
     }
 
     /// Whether it is not all of it.
-    pub fn is_part(self) -> bool {
+    pub fn is_partial(self) -> bool {
         self.of > 1
     }
 
     /// Whether it does the piece of this number.
-    pub fn has(self, number: u64) -> bool {
+    pub fn owns(self, number: u64) -> bool {
         number % self.of == self.part - 1
     }
 
@@ -103,32 +105,37 @@ impl Shard {
     /// not say how many there are, GitLab's parallel jobs count from 1, those of Buildkite and `CircleCI` from 0, and a GitHub matrix passes
     /// what its workflow says.
     /// The jobs of a matrix of GitLab's are no shards.
-    pub fn from_environment(read: impl Fn(&str) -> Option<String>) -> Result<Option<(Shard, &'static str)>, String> {
-        const PAIRS: [(&str, &str, u64); 5] = [
+    pub fn from_environment(get_env: impl Fn(&str) -> Option<String>) -> Result<Option<(Shard, &'static str)>, String> {
+        const SCHEDULER_VARS: [(&str, &str, u64); 5] = [
             ("NETSPLIT_SHARD_INDEX", "NETSPLIT_SHARD_TOTAL", 0),
-            GITLAB,
+            GITLAB_VARS,
             ("BUILDKITE_PARALLEL_JOB", "BUILDKITE_PARALLEL_JOB_COUNT", 0),
             ("CIRCLE_NODE_INDEX", "CIRCLE_NODE_TOTAL", 0),
             ("JOB_COMPLETION_INDEX", "JOB_COMPLETIONS", 0),
         ];
-        if let Some(text) = read("NETSPLIT_SHARD") {
+        if let Some(text) = get_env("NETSPLIT_SHARD") {
             return Ok(Some((text.parse()?, "NETSPLIT_SHARD")));
         }
-        let of_matrix = matrix_job(&read).is_some();
-        for (index, total, first) in PAIRS.into_iter().filter(|(index, ..)| !(of_matrix && *index == GITLAB.0)) {
-            let (Some(at), of) = (read(index), read(total)) else { continue };
-            let Some(of) = of.or_else(|| read("NETSPLIT_SHARD_TOTAL")) else {
+        let is_matrix_job = gitlab_matrix_job(&get_env).is_some();
+        for (index_var, total_var, first_index) in
+            SCHEDULER_VARS.into_iter().filter(|(index_var, ..)| !(is_matrix_job && *index_var == GITLAB_VARS.0))
+        {
+            let (Some(job_index), job_count) = (get_env(index_var), get_env(total_var)) else { continue };
+            let Some(job_count) = job_count.or_else(|| get_env("NETSPLIT_SHARD_TOTAL")) else {
                 // GitLab sets the index only together with the total; of an indexed job the total has to be passed on.
                 return Err(format!(
-                    "{index} is set, but {total} is not; set {total} to the number of shards, or pass --shard"
+                    "{index_var} is set, but {total_var} is not; set {total_var} to the number of shards, or pass --shard"
                 ));
             };
-            let number = |name: &str, text: &str| {
+            let parse_number = |name: &str, text: &str| {
                 text.trim().parse::<u64>().map_err(|error| format!("{name} is `{}`: {error}", text.escape_debug()))
             };
-            let at = number(index, &at)?;
-            let shard = Shard::new(at.saturating_add(1).saturating_sub(first), number(total, &of)?);
-            return Ok(Some((shard.map_err(|error| format!("{index} is {at}: {error}"))?, index)));
+            let job_index = parse_number(index_var, &job_index)?;
+            let shard = Shard::new(
+                job_index.saturating_add(1).saturating_sub(first_index),
+                parse_number(total_var, &job_count)?,
+            );
+            return Ok(Some((shard.map_err(|error| format!("{index_var} is {job_index}: {error}"))?, index_var)));
         }
         Ok(None)
     }
@@ -138,60 +145,65 @@ impl Shard {
 mod tests {
     use super::*;
 
-    fn of(variables: &[(&str, &str)]) -> Result<Option<String>, String> {
-        let read =
-            |name: &str| variables.iter().find(|(known, _)| *known == name).map(|(_, value)| (*value).to_owned());
-        Ok(Shard::from_environment(read)?.map(|(shard, _)| shard.to_string()))
+    fn shard_from_env(variables: &[(&str, &str)]) -> Result<Option<String>, String> {
+        let get_env = |name: &str| variables.iter().find(|(key, _)| *key == name).map(|(_, value)| (*value).to_owned());
+        Ok(Shard::from_environment(get_env)?.map(|(shard, _)| shard.to_string()))
     }
 
     #[test]
-    fn every_piece_is_done_by_exactly_one_shard() {
+    fn every_run_belongs_to_exactly_one_shard() {
         for number in 0..100 {
-            let having = (1..=8).filter(|part| Shard::new(*part, 8).expect("the shard is valid").has(number)).count();
-            assert_eq!(having, 1);
+            let owners = (1..=8).filter(|part| Shard::new(*part, 8).expect("the shard is valid").owns(number)).count();
+            assert_eq!(owners, 1);
         }
-        assert!((0..9).all(|number| Shard::default().has(number)));
+        assert!((0..9).all(|number| Shard::default().owns(number)));
     }
 
     #[test]
-    fn what_is_no_shard_is_refused_with_what_one_is() {
+    fn rejects_invalid_shards() {
         assert_eq!("3/8".parse::<Shard>().map(|shard| shard.to_string()), Ok("3/8".into()));
-        for wrong in ["0/8", "9/8", "3", "a/b", "1/0", "1/10001", "-1/2"] {
-            assert!(wrong.parse::<Shard>().is_err(), "{wrong}");
+        for invalid in ["0/8", "9/8", "3", "a/b", "1/0", "1/10001", "-1/2"] {
+            assert!(invalid.parse::<Shard>().is_err(), "{invalid}");
         }
     }
 
     #[test]
-    fn a_job_of_gitlab_s_matrix_does_the_whole_campaign() {
+    fn gitlab_matrix_job_runs_the_whole_campaign() {
         let job = |name| [("CI_NODE_INDEX", "2"), ("CI_NODE_TOTAL", "5"), ("CI_JOB_NAME", name)];
-        assert_eq!(of(&job("test 2/5")), Ok(Some("2/5".into())));
+        assert_eq!(shard_from_env(&job("test 2/5")), Ok(Some("2/5".into())));
         for name in ["test: [a, b]", "test: [2/5]", "test"] {
-            assert_eq!(of(&job(name)), Ok(None), "{name}");
+            assert_eq!(shard_from_env(&job(name)), Ok(None), "{name}");
         }
         let [index, total, name] = job("test: [a, b]");
         assert_eq!(
-            of(&[index, total, name, ("NETSPLIT_SHARD", "2/5")]),
+            shard_from_env(&[index, total, name, ("NETSPLIT_SHARD", "2/5")]),
             Ok(Some("2/5".into())),
             "NETSPLIT_SHARD takes precedence"
         );
     }
 
     #[test]
-    fn the_schedulers_index_variables_are_read_as_they_count() {
-        assert_eq!(of(&[]), Ok(None));
-        assert_eq!(of(&[("CI_NODE_INDEX", "1"), ("CI_NODE_TOTAL", "4")]), Ok(Some("1/4".into())));
-        assert_eq!(of(&[("CI_NODE_INDEX", "4"), ("CI_NODE_TOTAL", "4")]), Ok(Some("4/4".into())));
-        assert_eq!(of(&[("JOB_COMPLETION_INDEX", "0"), ("JOB_COMPLETIONS", "4")]), Ok(Some("1/4".into())));
-        assert_eq!(of(&[("JOB_COMPLETION_INDEX", "3"), ("NETSPLIT_SHARD_TOTAL", "4")]), Ok(Some("4/4".into())));
+    fn reads_the_index_variables_of_each_scheduler() {
+        assert_eq!(shard_from_env(&[]), Ok(None));
+        assert_eq!(shard_from_env(&[("CI_NODE_INDEX", "1"), ("CI_NODE_TOTAL", "4")]), Ok(Some("1/4".into())));
+        assert_eq!(shard_from_env(&[("CI_NODE_INDEX", "4"), ("CI_NODE_TOTAL", "4")]), Ok(Some("4/4".into())));
+        assert_eq!(shard_from_env(&[("JOB_COMPLETION_INDEX", "0"), ("JOB_COMPLETIONS", "4")]), Ok(Some("1/4".into())));
         assert_eq!(
-            of(&[("BUILDKITE_PARALLEL_JOB", "0"), ("BUILDKITE_PARALLEL_JOB_COUNT", "5")]),
+            shard_from_env(&[("JOB_COMPLETION_INDEX", "3"), ("NETSPLIT_SHARD_TOTAL", "4")]),
+            Ok(Some("4/4".into()))
+        );
+        assert_eq!(
+            shard_from_env(&[("BUILDKITE_PARALLEL_JOB", "0"), ("BUILDKITE_PARALLEL_JOB_COUNT", "5")]),
             Ok(Some("1/5".into()))
         );
-        assert_eq!(of(&[("CIRCLE_NODE_INDEX", "3"), ("CIRCLE_NODE_TOTAL", "4")]), Ok(Some("4/4".into())));
-        assert_eq!(of(&[("NETSPLIT_SHARD_INDEX", "2"), ("NETSPLIT_SHARD_TOTAL", "4")]), Ok(Some("3/4".into())));
-        assert_eq!(of(&[("NETSPLIT_SHARD", "2/3"), ("CI_NODE_INDEX", "1")]), Ok(Some("2/3".into())));
-        assert!(of(&[("JOB_COMPLETION_INDEX", "3")]).is_err_and(|error| error.contains("JOB_COMPLETIONS")));
-        assert!(of(&[("JOB_COMPLETION_INDEX", "4"), ("JOB_COMPLETIONS", "4")]).is_err());
-        assert!(of(&[("CI_NODE_INDEX", "x"), ("CI_NODE_TOTAL", "4")]).is_err());
+        assert_eq!(shard_from_env(&[("CIRCLE_NODE_INDEX", "3"), ("CIRCLE_NODE_TOTAL", "4")]), Ok(Some("4/4".into())));
+        assert_eq!(
+            shard_from_env(&[("NETSPLIT_SHARD_INDEX", "2"), ("NETSPLIT_SHARD_TOTAL", "4")]),
+            Ok(Some("3/4".into()))
+        );
+        assert_eq!(shard_from_env(&[("NETSPLIT_SHARD", "2/3"), ("CI_NODE_INDEX", "1")]), Ok(Some("2/3".into())));
+        assert!(shard_from_env(&[("JOB_COMPLETION_INDEX", "3")]).is_err_and(|error| error.contains("JOB_COMPLETIONS")));
+        assert!(shard_from_env(&[("JOB_COMPLETION_INDEX", "4"), ("JOB_COMPLETIONS", "4")]).is_err());
+        assert!(shard_from_env(&[("CI_NODE_INDEX", "x"), ("CI_NODE_TOTAL", "4")]).is_err());
     }
 }

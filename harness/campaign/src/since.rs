@@ -9,19 +9,21 @@ use std::time::SystemTime;
 use serde::{Deserialize, Serialize};
 
 use super::findings::Finding;
-use super::folder::{self, RESULTS};
+use super::folder::{self, RESULTS_FILE};
 use super::outcome::Outcome;
-use super::regressions::{Kept, Regression};
+use super::regressions::{Regression, RegressionStatus};
 use super::spec::{Cell, Spec};
-use super::{CampaignError, commits, earlier};
+use super::{CampaignError, archives, commits};
+#[doc(hidden)]
+pub use crate::compat::in_since::*;
 use crate::untrusted;
 
 /// So many campaigns are remembered.
-const MOST_NIGHTS: usize = 30;
+const MAX_HISTORY_LEN: usize = 30;
 
 /// A finding over several campaigns.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Change {
+pub struct FindingChange {
     /// Its title.
     pub finding: String,
     /// Since which day it is as it is: there, or for a new one that came back, gone. Not said for one that was never seen before.
@@ -34,7 +36,7 @@ pub struct Change {
 
 /// What is new since an earlier campaign.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Since {
+pub struct CampaignDiff {
     /// The day of the earlier one.
     pub date: String,
     /// The commit that it tested.
@@ -42,13 +44,13 @@ pub struct Since {
     /// The version of netsplit that it ran.
     pub netsplit: String,
     /// What was not there.
-    pub new: Vec<Change>,
+    pub new: Vec<FindingChange>,
     /// What was there and is.
-    pub still: Vec<Change>,
+    pub still: Vec<FindingChange>,
     /// What was there and is not.
-    pub gone: Vec<Change>,
+    pub gone: Vec<FindingChange>,
     /// What was there, and nobody knows whether it is.
-    pub unclear: Vec<Change>,
+    pub unclear: Vec<FindingChange>,
     /// What was there and is not known to be gone, with its files: what is unclear, and what was not tested this time. The next campaign
     /// looks for it again.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -60,7 +62,7 @@ pub struct Since {
 
 /// A campaign in one line.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Night {
+pub struct HistoryEntry {
     /// Its day.
     pub date: String,
     /// The commit that it tested.
@@ -80,136 +82,146 @@ pub struct Night {
 }
 
 /// An earlier campaign, and where its files are.
-pub struct Earlier {
-    folder: PathBuf,
+pub struct EarlierCampaign {
+    dir: PathBuf,
     outcome: Outcome,
 }
 
-impl Earlier {
+impl EarlierCampaign {
     /// The campaign in a folder, which may be a stranger's, or in its `results.json`.
-    pub(super) fn read(place: &Path) -> Result<Earlier, CampaignError> {
-        let file = if place.is_dir() { place.join(RESULTS) } else { place.to_owned() };
-        let outcome: Result<Outcome, _> = untrusted::json(&file);
+    pub(super) fn read(path: &Path) -> Result<EarlierCampaign, CampaignError> {
+        let file = if path.is_dir() { path.join(RESULTS_FILE) } else { path.to_owned() };
+        let outcome: Result<Outcome, _> = untrusted::read_json(&file);
         let outcome = outcome.map_err(|error| {
             CampaignError::Unusable(format!(
                 "{}: {error}; pass the output directory of a finished campaign",
                 file.display()
             ))
         })?;
-        let folder = file.parent().map(Path::to_owned).unwrap_or_default();
-        if let Some(text) = outcome.reported().find(|text| !is_plain(text)) {
-            let what =
+        let dir = file.parent().map(Path::to_owned).unwrap_or_default();
+        if let Some(text) = outcome.reported_strings().find(|text| !is_safe_text(text)) {
+            let message =
                 format!("{}: `{}` is too long or contains invalid characters", file.display(), text.escape_debug());
-            return Err(CampaignError::Unusable(what));
+            return Err(CampaignError::Unusable(message));
         }
-        Ok(Earlier { folder, outcome })
+        Ok(EarlierCampaign { dir, outcome })
     }
 
     /// The last one in the same place: in this folder, or in one beside it that is named after the same campaign.
-    pub(super) fn find(folder: &Path, spec: &Spec) -> Option<Earlier> {
-        let ended = |place: PathBuf| {
-            let ended = place.join(RESULTS).metadata().and_then(|file| file.modified()).ok()?;
-            Some((ended, place))
+    pub(super) fn find_latest(dir: &Path, spec: &Spec) -> Option<EarlierCampaign> {
+        let with_end_time = |path: PathBuf| {
+            let with_end_time = path.join(RESULTS_FILE).metadata().and_then(|file| file.modified()).ok()?;
+            Some((with_end_time, path))
         };
-        let places = earlier::campaigns(folder).into_iter().chain(beside(folder, spec));
-        let mut places: Vec<(SystemTime, PathBuf)> = places.filter_map(ended).collect();
-        places.sort();
-        places.iter().rev().find_map(|(_, place)| Earlier::read(place).ok())
+        let candidates = archives::campaigns(dir).into_iter().chain(sibling_campaigns(dir, spec));
+        let mut candidates: Vec<(SystemTime, PathBuf)> = candidates.filter_map(with_end_time).collect();
+        candidates.sort();
+        candidates.iter().rev().find_map(|(_, path)| EarlierCampaign::read(path).ok())
     }
 
-    /// What is new since then, given what the present campaign found in `folder`. What shows in none of its runs, and still does in the
-    /// earlier one, is added with its files. `replay` does that run again, whose capsule is in a file.
+    /// What is new since then, given what the present campaign found in `dir`. What shows in none of its runs, and
+    /// still does in the earlier one, is added with its files. `replay` does that run again, whose capsule is in a
+    /// file.
     pub(super) fn compare(
         &self,
         spec: &Spec,
-        folder: &Path,
+        dir: &Path,
         findings: &mut Vec<Finding>,
         mut replay: impl FnMut(&Path, &Finding) -> Regression,
-    ) -> Result<Since, CampaignError> {
+    ) -> Result<CampaignDiff, CampaignError> {
         let Outcome { date, commit, campaign, .. } = &self.outcome;
         let (date, commit, netsplit) = (date.clone(), commit.clone(), campaign.netsplit.clone());
-        let mut since = Since { date, commit, netsplit, ..Since::default() };
-        let all: Vec<&Finding> = self.known().collect();
-        let places = places(&all, findings);
-        for (finding, place) in findings.iter().zip(&places) {
-            match place {
-                Some(place) => since.still.push(Change::new(finding, Some(self.first_seen(all[*place])))),
-                None => since.new.push(Change::new(finding, self.last_gone(finding))),
+        let mut diff = CampaignDiff { date, commit, netsplit, ..CampaignDiff::default() };
+        let earlier_findings: Vec<&Finding> = self.findings_and_unresolved().collect();
+        let matches = match_findings(&earlier_findings, findings);
+        for (finding, matched_index) in findings.iter().zip(&matches) {
+            match matched_index {
+                Some(matched_index) => diff
+                    .still
+                    .push(FindingChange::new(finding, Some(self.first_seen(earlier_findings[*matched_index])))),
+                None => diff.new.push(FindingChange::new(finding, self.last_fixed_date(finding))),
             }
         }
-        let unseen = all.iter().enumerate().filter(|(place, _)| !places.contains(&Some(*place)));
-        for (_, known) in unseen {
-            let (there_since, files) = (Some(self.first_seen(known)), self.files(known));
-            let carried = || carried(known, files.as_deref(), folder);
-            if !is_tested(known, spec) {
-                since.open.push(carried()?);
+        let unmatched =
+            earlier_findings.iter().enumerate().filter(|(matched_index, _)| !matches.contains(&Some(*matched_index)));
+        for (_, earlier_finding) in unmatched {
+            let (first_seen, files) = (Some(self.first_seen(earlier_finding)), self.finding_dir(earlier_finding));
+            let carry_over = || carry_over_finding(earlier_finding, files.as_deref(), dir);
+            if !is_tested(earlier_finding, spec) {
+                diff.open.push(carry_over()?);
                 continue;
             }
-            let (kept, why) = match &files {
+            let (status, why) = match &files {
                 Some(files) => {
-                    let one = replay(&files.join("capsule.json"), known);
-                    (one.kept, one.why)
+                    let regression = replay(&files.join("capsule.json"), earlier_finding);
+                    (regression.kept, regression.why)
                 }
-                None => {
-                    (Kept::Skipped, "not seen in this campaign, and no recorded run is available to replay".to_owned())
-                }
+                None => (
+                    RegressionStatus::Skipped,
+                    "not seen in this campaign, and no recorded run is available to replay".to_owned(),
+                ),
             };
-            match kept {
-                Kept::Same | Kept::Differs => since.gone.push(Change::new(known, None)),
-                Kept::Broken => {
-                    since.still.push(Change::new(known, there_since));
-                    findings.push(carried()?);
+            match status {
+                RegressionStatus::Same | RegressionStatus::Differs => {
+                    diff.gone.push(FindingChange::new(earlier_finding, None))
                 }
-                Kept::Unreached | Kept::Stale | Kept::Skipped => {
-                    since.unclear.push(Change { why: Some(why), ..Change::new(known, there_since) });
-                    since.open.push(carried()?);
+                RegressionStatus::Broken => {
+                    diff.still.push(FindingChange::new(earlier_finding, first_seen));
+                    findings.push(carry_over()?);
+                }
+                RegressionStatus::Unreached | RegressionStatus::Stale | RegressionStatus::Skipped => {
+                    diff.unclear
+                        .push(FindingChange { why: Some(why), ..FindingChange::new(earlier_finding, first_seen) });
+                    diff.open.push(carry_over()?);
                 }
             }
         }
-        if !since.new.is_empty() {
-            since.commits = since.commit.as_deref().map(commits::after).unwrap_or_default();
+        if !diff.new.is_empty() {
+            diff.commits = diff.commit.as_deref().map(commits::log_since).unwrap_or_default();
         }
-        Ok(since)
+        Ok(diff)
     }
 
     /// What it found, and what was open then.
-    fn known(&self) -> impl Iterator<Item = &Finding> {
+    fn findings_and_unresolved(&self) -> impl Iterator<Item = &Finding> {
         self.outcome.findings.iter().chain(self.outcome.since.iter().flat_map(|since| &since.open))
     }
 
     /// Where the files of a finding are, if there are some; never outside of the campaign's folder.
-    fn files(&self, finding: &Finding) -> Option<PathBuf> {
+    fn finding_dir(&self, finding: &Finding) -> Option<PathBuf> {
         let name = Path::new(finding.folder.as_ref()?);
         let is_inside = name.components().all(|part| matches!(part, Component::Normal(_)));
-        let files = self.folder.join(name);
-        (is_inside && files.join("capsule.json").is_file()).then_some(files)
+        let dir = self.dir.join(name);
+        (is_inside && dir.join("capsule.json").is_file()).then_some(dir)
     }
 
     /// The day since which a finding of this campaign is there.
     fn first_seen(&self, finding: &Finding) -> String {
         let title = finding.title();
-        let mut known = self.outcome.since.iter().flat_map(|since| since.still.iter().chain(&since.unclear));
-        let still = known.find(|change| change.finding == title);
-        still.and_then(|change| change.since.clone()).unwrap_or_else(|| self.outcome.date.clone())
+        let mut changes = self.outcome.since.iter().flat_map(|since| since.still.iter().chain(&since.unclear));
+        let ongoing = changes.find(|change| change.finding == title);
+        ongoing.and_then(|change| change.since.clone()).unwrap_or_else(|| self.outcome.date.clone())
     }
 
     /// The last day on which a finding was gone that is there again.
-    fn last_gone(&self, finding: &Finding) -> Option<String> {
+    fn last_fixed_date(&self, finding: &Finding) -> Option<String> {
         let title = finding.title();
-        self.outcome.nights.iter().rev().find(|night| night.gone.contains(&title)).map(|night| night.date.clone())
+        self.outcome.nights.iter().rev().find(|entry| entry.gone.contains(&title)).map(|entry| entry.date.clone())
     }
 }
 
 /// The folders of other campaigns of the same name, if this one has the usual name of a folder: `nightly-17` beside `nightly-0`.
-fn beside(folder: &Path, spec: &Spec) -> Vec<PathBuf> {
+fn sibling_campaigns(dir: &Path, spec: &Spec) -> Vec<PathBuf> {
     let prefix = format!("{}-", spec.name);
-    let is_usual = |place: &Path| place.file_name().is_some_and(|name| name.to_string_lossy().starts_with(&prefix));
-    let parent = folder.parent().filter(|_| is_usual(folder));
+    let has_default_name =
+        |path: &Path| path.file_name().is_some_and(|name| name.to_string_lossy().starts_with(&prefix));
+    let parent = dir.parent().filter(|_| has_default_name(dir));
     let entries = parent.and_then(|parent| parent.read_dir().ok()).into_iter().flatten().flatten();
-    let others = entries.map(|entry| entry.path()).filter(|place| is_usual(place) && place != folder);
-    let is_whole =
-        |place: &PathBuf| folder::read(place).is_ok_and(|other| other.name == spec.name && !other.shard.is_part());
-    others.filter(is_whole).collect()
+    let siblings = entries.map(|entry| entry.path()).filter(|path| has_default_name(path) && path != dir);
+    let is_same_unsharded_campaign = |path: &PathBuf| {
+        folder::read_spec(path).is_ok_and(|other| other.name == spec.name && !other.shard.is_partial())
+    };
+    siblings.filter(is_same_unsharded_campaign).collect()
 }
 
 /// Whether a campaign looks where a finding was.
@@ -218,81 +230,81 @@ fn is_tested(finding: &Finding, spec: &Spec) -> bool {
     spec.cells.iter().any(|cell| cell.system == *system && cell.workload == *workload)
 }
 
-/// A finding of an earlier campaign with its files, if it has some, as one of that in `folder`.
-fn carried(finding: &Finding, files: Option<&Path>, folder: &Path) -> Result<Finding, CampaignError> {
-    let Some(files) = files else { return Ok(Finding { folder: None, runs: 0, ..finding.clone() }) };
-    let name = files.file_name().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
+/// A finding of an earlier campaign with its files, if it has some, as one of that in `dir`.
+fn carry_over_finding(finding: &Finding, source_dir: Option<&Path>, dir: &Path) -> Result<Finding, CampaignError> {
+    let Some(source_dir) = source_dir else { return Ok(Finding { folder: None, runs: 0, ..finding.clone() }) };
+    let name = source_dir.file_name().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
     let name = format!("findings/earlier-{}", name.strip_prefix("earlier-").unwrap_or(&name));
-    folder::copy(files, &folder.join(&name))?;
+    folder::copy_files(source_dir, &dir.join(&name))?;
     Ok(Finding { folder: Some(name), runs: 0, ..finding.clone() })
 }
 
 /// The place among the known ones of each finding; none of what is new. It is the one that needs the same faults; else one that needs
 /// some of them only, and that no other finding is for certain.
-fn places(known: &[&Finding], findings: &[Finding]) -> Vec<Option<usize>> {
-    let place = |is_it: &dyn Fn(usize, &Finding) -> bool| {
-        known.iter().enumerate().position(|(place, known)| is_it(place, known))
+fn match_findings(known: &[&Finding], findings: &[Finding]) -> Vec<Option<usize>> {
+    let index = |predicate: &dyn Fn(usize, &Finding) -> bool| {
+        known.iter().enumerate().position(|(index, known)| predicate(index, known))
     };
-    let same = |finding: &Finding| {
-        place(&|_, known| known.signature == finding.signature && known.families == finding.families)
+    let exact_match = |finding: &Finding| {
+        index(&|_, known| known.signature == finding.signature && known.families == finding.families)
     };
-    let certain: Vec<Option<usize>> = findings.iter().map(same).collect();
-    let perhaps = |finding: &Finding| {
-        place(&|place, known| {
-            let needs_more = known.signature == finding.signature && known.families.is_subset(&finding.families);
-            needs_more && !certain.contains(&Some(place))
+    let exact_matches: Vec<Option<usize>> = findings.iter().map(exact_match).collect();
+    let subset_match = |finding: &Finding| {
+        index(&|index, known| {
+            let is_subset_match = known.signature == finding.signature && known.families.is_subset(&finding.families);
+            is_subset_match && !exact_matches.contains(&Some(index))
         })
     };
-    findings.iter().zip(&certain).map(|(finding, place)| place.or_else(|| perhaps(finding))).collect()
+    findings.iter().zip(&exact_matches).map(|(finding, index)| index.or_else(|| subset_match(finding))).collect()
 }
 
 /// Whether a text has only what names, days and commits are made of: others end up in terminals and in Markdown.
-fn is_plain(text: &str) -> bool {
+fn is_safe_text(text: &str) -> bool {
     text.len() < 1000 && text.chars().all(|c| c.is_ascii_alphanumeric() || "-_/.,+() ".contains(c))
 }
 
-impl Change {
-    fn new(finding: &Finding, since: Option<String>) -> Change {
-        Change { finding: finding.title(), since, why: None }
+impl FindingChange {
+    fn new(finding: &Finding, since: Option<String>) -> FindingChange {
+        FindingChange { finding: finding.title(), since, why: None }
     }
 }
 
 impl Outcome {
     /// Notes what is new since the `earlier` campaign, and this one in a line after it.
-    pub fn remember(&mut self, since: Option<Since>, earlier: Option<&Earlier>) {
+    pub fn record_history(&mut self, since: Option<CampaignDiff>, earlier: Option<&EarlierCampaign>) {
         self.since = since;
-        let mut nights = earlier.map(|earlier| earlier.outcome.nights.clone()).unwrap_or_default();
-        let titles = |changes: &[Change]| changes.iter().map(|change| change.finding.clone()).collect();
-        let all = || self.findings.iter().map(Finding::title).collect();
-        nights.push(Night {
+        let mut history = earlier.map(|earlier| earlier.outcome.nights.clone()).unwrap_or_default();
+        let titles = |changes: &[FindingChange]| changes.iter().map(|change| change.finding.clone()).collect();
+        let all_titles = || self.findings.iter().map(Finding::title).collect();
+        history.push(HistoryEntry {
             date: self.date.clone(),
             commit: self.commit.clone(),
             verdict: self.verdict.clone(),
             runs: self.runs.runs(),
             simulated_ms: self.runs.simulated_ms,
             findings: self.findings.len() as u64,
-            new: self.since.as_ref().map_or_else(all, |since| titles(&since.new)),
+            new: self.since.as_ref().map_or_else(all_titles, |since| titles(&since.new)),
             gone: self.since.as_ref().map_or_else(Vec::new, |since| titles(&since.gone)),
         });
-        nights.drain(..nights.len().saturating_sub(MOST_NIGHTS));
-        self.nights = nights;
+        history.drain(..history.len().saturating_sub(MAX_HISTORY_LEN));
+        self.nights = history;
     }
 
     /// All of it that a later campaign tells.
-    fn reported(&self) -> impl Iterator<Item = &str> {
+    fn reported_strings(&self) -> impl Iterator<Item = &str> {
         let open = self.since.iter().flat_map(|since| &since.open);
-        let of_findings = self.findings.iter().chain(open).flat_map(|finding| {
+        let finding_strings = self.findings.iter().chain(open).flat_map(|finding| {
             let signature = &finding.signature;
             let names = [&signature.system, &signature.checker, &signature.anomaly];
             names.into_iter().chain(&finding.families)
         });
-        let of_nights = self.nights.iter().flat_map(|night| {
-            let words = [&night.date, &night.verdict].into_iter().chain(&night.commit);
-            words.chain(&night.new).chain(&night.gone)
+        let history_strings = self.nights.iter().flat_map(|entry| {
+            let fields = [&entry.date, &entry.verdict].into_iter().chain(&entry.commit);
+            fields.chain(&entry.new).chain(&entry.gone)
         });
         let changes = self.since.iter().flat_map(|since| since.still.iter().chain(&since.unclear));
-        let of_changes = changes.flat_map(|change| change.since.iter().chain([&change.finding]));
-        let own = [&self.date, &self.campaign.netsplit].into_iter().chain(&self.commit);
-        own.chain(of_findings).chain(of_nights).chain(of_changes).map(String::as_str)
+        let change_strings = changes.flat_map(|change| change.since.iter().chain([&change.finding]));
+        let header_strings = [&self.date, &self.campaign.netsplit].into_iter().chain(&self.commit);
+        header_strings.chain(finding_strings).chain(history_strings).chain(change_strings).map(String::as_str)
     }
 }

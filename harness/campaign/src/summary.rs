@@ -4,34 +4,36 @@ use std::fmt::Write;
 use std::path::Path;
 use std::time::Duration;
 
-use super::accepted::State;
+use super::accepted::KnownIssueState;
 use super::canary::Canary;
 use super::commits;
 use super::findings::Finding;
 use super::outcome::Outcome;
-use super::protocol::Sizes;
-use super::regressions::Kept;
-use super::since::Change;
+use super::protocol::PlanSize;
+use super::regressions::RegressionStatus;
+use super::since::FindingChange;
 use super::verdict;
-use crate::again::Caller;
+#[doc(hidden)]
+pub use crate::compat::in_summary::*;
 use crate::report::{count, escaped_for_markdown};
+use crate::rerun_command::Launcher;
 use netsplit_report::table::Table;
 
-const MEMORY: &str = "writing to memory does not fail";
+const WRITE_CANNOT_FAIL: &str = "writing to memory does not fail";
 
 /// So many findings are shown in full on one page.
-const MOST_TOLD: usize = 20;
+const MAX_DETAILED_FINDINGS: usize = 20;
 
 /// The longest evidence that is shown of a finding, in bytes: an issue of GitHub's has room for 65536 characters, and the page of a job
 /// for a mebibyte. The report has all of it.
-const LONGEST_EVIDENCE_BYTES: usize = 40_000;
+const MAX_EVIDENCE_BYTES: usize = 40_000;
 
 /// Explains the format of [`Finding::title`] to a reader who has not seen one before.
 const FINDINGS_LEGEND: &str = "A finding is a group of runs that failed in the same way. Its title has the form \
     `system/checker/anomaly`, followed by the faults that trigger it.";
 
 /// Returns the number of runs with each verdict, per system.
-pub fn systems(outcome: &Outcome) -> Table {
+pub fn systems_table(outcome: &Outcome) -> Table {
     let mut table = Table::new(&[
         "system",
         "runs",
@@ -43,20 +45,22 @@ pub fn systems(outcome: &Outcome) -> Table {
         "failure rate",
     ]);
     for system in outcome.systems() {
-        let runs = outcome.of_system(system);
+        let runs = outcome.tally_for_system(system);
         let inconclusive = runs.vacuous + runs.unknown;
-        let numbers = [runs.runs(), runs.valid, runs.invalid, runs.liveness, inconclusive, runs.without_verdict()]
+        let counts = [runs.runs(), runs.valid, runs.invalid, runs.liveness, inconclusive, runs.without_verdict()]
             .map(|n| n.to_string());
-        table.rows.push([vec![system.to_owned()], numbers.to_vec(), vec![runs.failure_rate()]].concat());
+        table.rows.push([vec![system.to_owned()], counts.to_vec(), vec![runs.failure_rate()]].concat());
     }
     table
 }
 
 /// What the whole campaign did, in lines.
-pub fn lines(outcome: &Outcome) -> Vec<String> {
+pub fn summary_lines(outcome: &Outcome) -> Vec<String> {
     let runs = &outcome.runs;
     let canary = Canary { runs: outcome.canary.runs, shown: outcome.canary.shown };
-    let kept = |kept: Kept| outcome.regressions.iter().filter(|one| one.kept == kept).count();
+    let count_with_status = |count_with_status: RegressionStatus| {
+        outcome.regressions.iter().filter(|regression| regression.kept == count_with_status).count()
+    };
     let mut lines = vec![
         format!("result   {}", runs.describe()),
         format!("canary   {canary}"),
@@ -67,16 +71,16 @@ pub fn lines(outcome: &Outcome) -> Vec<String> {
         ),
     ];
     if !outcome.regressions.is_empty() {
-        let all = count(outcome.regressions.len(), "regression test");
-        let (broken, stale) = (kept(Kept::Broken), kept(Kept::Stale));
-        let mut line = format!("replayed {all}: {broken} failed, {stale} could not run");
-        for (kind, what) in [
-            (Kept::Unreached, "inconclusive"),
-            (Kept::Differs, "passed with a changed trace"),
-            (Kept::Skipped, "skipped"),
+        let total = count(outcome.regressions.len(), "regression test");
+        let (broken, stale) = (count_with_status(RegressionStatus::Broken), count_with_status(RegressionStatus::Stale));
+        let mut line = format!("replayed {total}: {broken} failed, {stale} could not run");
+        for (status, label) in [
+            (RegressionStatus::Unreached, "inconclusive"),
+            (RegressionStatus::Differs, "passed with a changed trace"),
+            (RegressionStatus::Skipped, "skipped"),
         ] {
-            if kept(kind) > 0 {
-                write!(line, ", {} {what}", kept(kind)).expect(MEMORY);
+            if count_with_status(status) > 0 {
+                write!(line, ", {} {label}", count_with_status(status)).expect(WRITE_CANNOT_FAIL);
             }
         }
         lines.push(line);
@@ -94,48 +98,48 @@ pub fn lines(outcome: &Outcome) -> Vec<String> {
 
 /// What is new since an earlier campaign, in lines: `new      1 since 2026-12-23, commit 1a2b3c4d5e6f, netsplit 0.2.0: …`. None if there
 /// is no earlier one.
-pub fn changes(outcome: &Outcome) -> Vec<String> {
+pub fn change_lines(outcome: &Outcome) -> Vec<String> {
     let Some(since) = &outcome.since else { return Vec::new() };
-    let commit = since.commit.as_ref().map(|commit| format!(", commit {}", short(commit))).unwrap_or_default();
-    let then = format!(" since {}{commit}, netsplit {}", since.date, since.netsplit);
-    let line = |name: &str, then: &str, changes: &[Change], word: &str| {
-        let all: Vec<String> = changes.iter().map(|change| describe(change, word)).collect();
-        let number = if all.is_empty() { "none".to_owned() } else { all.len().to_string() };
-        let colon = if all.is_empty() { "" } else { ": " };
-        format!("{name:<8} {number}{then}{colon}{}", all.join("; "))
+    let commit =
+        since.commit.as_ref().map(|commit| format!(", commit {}", abbreviate_commit(commit))).unwrap_or_default();
+    let baseline = format!(" since {}{commit}, netsplit {}", since.date, since.netsplit);
+    let format_line = |name: &str, baseline: &str, changes: &[FindingChange], date_prefix: &str| {
+        let descriptions: Vec<String> = changes.iter().map(|change| describe_change(change, date_prefix)).collect();
+        let number = if descriptions.is_empty() { "none".to_owned() } else { descriptions.len().to_string() };
+        let colon = if descriptions.is_empty() { "" } else { ": " };
+        format!("{name:<8} {number}{baseline}{colon}{}", descriptions.join("; "))
     };
     let mut lines = vec![
-        line("new", &then, &since.new, "reappeared after a fix on"),
-        line("ongoing", "", &since.still, "since"),
-        line("fixed", "", &since.gone, ""),
+        format_line("new", &baseline, &since.new, "reappeared after a fix on"),
+        format_line("ongoing", "", &since.still, "since"),
+        format_line("fixed", "", &since.gone, ""),
     ];
     if !since.unclear.is_empty() {
-        lines.push(line("unclear", "", &since.unclear, "since"));
+        lines.push(format_line("unclear", "", &since.unclear, "since"));
     }
     lines
 }
 
-fn describe(change: &Change, word: &str) -> String {
-    let since = change.since.as_ref().map(|day| format!(" ({word} {day})")).unwrap_or_default();
+fn describe_change(change: &FindingChange, date_prefix: &str) -> String {
+    let since = change.since.as_ref().map(|date| format!(" ({date_prefix} {date})")).unwrap_or_default();
     let why = change.why.as_ref().map(|why| format!(": {why}")).unwrap_or_default();
     format!("{}{since}{why}", change.finding)
 }
 
 /// A commit as people write it.
-fn short(commit: &str) -> &str {
-    commits::plain(commit).and_then(|commit| commit.get(..12)).unwrap_or(commit)
+fn abbreviate_commit(commit: &str) -> &str {
+    commits::parse_hash(commit).and_then(|commit| commit.get(..12)).unwrap_or(commit)
 }
 
 /// The last campaigns, the newest first.
-fn nights(outcome: &Outcome) -> Table {
+fn history_table(outcome: &Outcome) -> Table {
     let mut table = Table::new(&["date", "commit", "verdict", "runs", "simulated time", "findings", "new", "fixed"]);
-    for night in outcome.nights.iter().rev() {
-        let simulated = humantime::format_duration(Duration::from_secs(night.simulated_ms / 1000)).to_string();
-        let numbers =
-            [night.findings, night.new.len() as u64, night.gone.len() as u64].map(|number| number.to_string());
-        let commit = night.commit.as_deref().map(short).unwrap_or_default();
-        let what = [&night.date, commit, verdict::label(&night.verdict)].map(str::to_owned);
-        table.rows.push([&what[..], &[night.runs.to_string(), simulated], &numbers].concat());
+    for entry in outcome.nights.iter().rev() {
+        let simulated = humantime::format_duration(Duration::from_secs(entry.simulated_ms / 1000)).to_string();
+        let counts = [entry.findings, entry.new.len() as u64, entry.gone.len() as u64].map(|number| number.to_string());
+        let commit = entry.commit.as_deref().map(abbreviate_commit).unwrap_or_default();
+        let leading_cells = [&entry.date, commit, verdict::label(&entry.verdict)].map(str::to_owned);
+        table.rows.push([&leading_cells[..], &[entry.runs.to_string(), simulated], &counts].concat());
     }
     table
 }
@@ -147,45 +151,45 @@ pub fn markdown(outcome: &Outcome) -> String {
         "# netsplit campaign `{}`: {}\n\n{}netsplit completed {} of {} with seeds {}{}. A scenario combines a system, a workload and a set of faults.\n\n",
         escaped_for_markdown(&spec.name),
         outcome.describe(),
-        listed(&changes(outcome)),
+        markdown_list(&change_lines(outcome)),
         count(outcome.runs.runs(), "run"),
         count(spec.cells.len(), "scenario"),
-        spec.seeds_in_words(),
-        if spec.shard.is_part() { format!(" (shard {})", spec.shard) } else { String::new() },
+        spec.format_seeds(),
+        if spec.shard.is_partial() { format!(" (shard {})", spec.shard) } else { String::new() },
     );
     text.extend(outcome.reasons.iter().map(|reason| format!("- {}\n", escaped_for_markdown(reason))));
     let warnings = outcome.warnings().map(|remark| ("Warning", remark));
     let remarks: Vec<(&str, String)> =
-        warnings.chain(outcome.remarks(Kept::Differs).map(|remark| ("Note", remark))).collect();
-    text.extend(remarks.iter().map(|(word, remark)| format!("- {word}: {}\n", escaped_for_markdown(remark))));
+        warnings.chain(outcome.regression_messages(RegressionStatus::Differs).map(|remark| ("Note", remark))).collect();
+    text.extend(remarks.iter().map(|(label, remark)| format!("- {label}: {}\n", escaped_for_markdown(remark))));
     if !outcome.reasons.is_empty() || !remarks.is_empty() {
         text.push('\n');
     }
-    text.push_str(&systems(outcome).markdown());
+    text.push_str(&systems_table(outcome).markdown());
     text.push('\n');
-    text.push_str(listed(&lines(outcome)).trim_end());
+    text.push_str(markdown_list(&summary_lines(outcome)).trim_end());
     text.push('\n');
     if outcome.new_findings().next().is_some() {
-        writeln!(text, "\n## Findings\n\n{FINDINGS_LEGEND}").expect(MEMORY);
+        writeln!(text, "\n## Findings\n\n{FINDINGS_LEGEND}").expect(WRITE_CANNOT_FAIL);
     }
-    outcome.new_findings().take(MOST_TOLD).for_each(|finding| tell(finding, outcome, &mut text));
-    let more = outcome.new_findings().count().saturating_sub(MOST_TOLD);
-    if more > 0 {
-        writeln!(text, "\nSee `results.json` for {more} more.").expect(MEMORY);
+    outcome.new_findings().take(MAX_DETAILED_FINDINGS).for_each(|finding| write_finding(finding, outcome, &mut text));
+    let omitted_count = outcome.new_findings().count().saturating_sub(MAX_DETAILED_FINDINGS);
+    if omitted_count > 0 {
+        writeln!(text, "\nSee `results.json` for {omitted_count} more.").expect(WRITE_CANNOT_FAIL);
     }
     if !outcome.accepted.is_empty() {
         text.push_str("\n## Known issues\n\n");
-        text.extend(accepted(outcome).map(|line| format!("- {}\n", escaped_for_markdown(&line))));
+        text.extend(known_issue_lines(outcome).map(|line| format!("- {}\n", escaped_for_markdown(&line))));
     }
     if outcome.nights.len() > 1 {
-        write!(text, "\n## The last {} campaigns\n\n{}", outcome.nights.len(), nights(outcome).markdown())
-            .expect(MEMORY);
+        write!(text, "\n## The last {} campaigns\n\n{}", outcome.nights.len(), history_table(outcome).markdown())
+            .expect(WRITE_CANNOT_FAIL);
     }
     text
 }
 
 /// Lines that begin with a name, as a list with an empty line after it; nothing of none.
-fn listed(lines: &[String]) -> String {
+fn markdown_list(lines: &[String]) -> String {
     let line = |line: &String| {
         let (name, description) = line.split_once(' ').unwrap_or((line, ""));
         format!("- **{name}**: {}\n", escaped_for_markdown(description.trim_start()))
@@ -195,16 +199,16 @@ fn listed(lines: &[String]) -> String {
 }
 
 /// What became of the findings that the project has accepted.
-pub fn accepted(outcome: &Outcome) -> impl Iterator<Item = String> {
-    outcome.accepted.iter().map(|one| {
-        let seen = match one.state {
-            State::Known => format!("seen in {}", count(one.runs, "run")),
-            State::Expired => format!("expired, and seen in {}", count(one.runs, "run")),
-            State::Gone => {
+pub fn known_issue_lines(outcome: &Outcome) -> impl Iterator<Item = String> {
+    outcome.accepted.iter().map(|issue| {
+        let status = match issue.state {
+            KnownIssueState::Known => format!("seen in {}", count(issue.runs, "run")),
+            KnownIssueState::Expired => format!("expired, and seen in {}", count(issue.runs, "run")),
+            KnownIssueState::Gone => {
                 "not seen in this campaign (once the bug is fixed, delete this entry so that it cannot hide a regression)".to_owned()
             }
         };
-        format!("{}; {seen}", one.describe())
+        format!("{}; {status}", issue.describe())
     })
 }
 
@@ -216,25 +220,25 @@ pub fn frequency(finding: &Finding) -> String {
     }
 }
 
-fn tell(finding: &Finding, outcome: &Outcome, text: &mut String) {
-    write!(text, "\n### {}\n\n", escaped_for_markdown(&finding.title())).expect(MEMORY);
-    text.push_str(&body(finding, outcome));
+fn write_finding(finding: &Finding, outcome: &Outcome, text: &mut String) {
+    write!(text, "\n### {}\n\n", escaped_for_markdown(&finding.title())).expect(WRITE_CANNOT_FAIL);
+    text.push_str(&issue_body(finding, outcome));
 }
 
 /// The command that replays a finding, from the folder of the campaign.
-pub(super) fn replay(finding: &Finding, folder: &str) -> String {
-    Caller::of(&finding.signature.system).replay(&Path::new(folder).join("capsule.json"))
+pub(super) fn replay_command(finding: &Finding, dir: &str) -> String {
+    Launcher::for_system(&finding.signature.system).replay_command(&Path::new(dir).join("capsule.json"))
 }
 
 /// The command that finds the commit that brought a finding, if it is new since one that is known.
-pub fn bisect(finding: &Finding, folder: &Path, outcome: &Outcome) -> Option<String> {
+pub fn bisect_command(finding: &Finding, dir: &Path, outcome: &Outcome) -> Option<String> {
     let since = outcome.since.as_ref().filter(|since| since.commit.is_some() && since.commit != outcome.commit)?;
     let is_new = since.new.iter().any(|change| change.finding == finding.title());
-    is_new.then(|| Caller::of(&finding.signature.system).command(&format!("bisect {}", folder.display())))
+    is_new.then(|| Launcher::for_system(&finding.signature.system).command(&format!("bisect {}", dir.display())))
 }
 
 /// A finding as an issue's text: what, how often, why, and how to see it again.
-pub fn body(finding: &Finding, outcome: &Outcome) -> String {
+pub fn issue_body(finding: &Finding, outcome: &Outcome) -> String {
     let first = &finding.first;
     let mut text = match finding.runs {
         0 => "No run in this campaign failed in this way, but a failing run from an earlier campaign still fails.\n"
@@ -248,7 +252,7 @@ pub fn body(finding: &Finding, outcome: &Outcome) -> String {
     };
     if let Some(shrunk) = &finding.shrunk {
         let (before, after) = &shrunk.sizes;
-        let size = |size: &Sizes| {
+        let size = |size: &PlanSize| {
             format!(
                 "{}, {} and {}",
                 count(size.faults, "fault"),
@@ -256,12 +260,13 @@ pub fn body(finding: &Finding, outcome: &Outcome) -> String {
                 count(size.nodes, "node")
             )
         };
-        write!(text, "\n{}\n\n", escaped_for_markdown(&shrunk.summary)).expect(MEMORY);
+        write!(text, "\n{}\n\n", escaped_for_markdown(&shrunk.summary)).expect(WRITE_CANNOT_FAIL);
         let mut steps = shrunk.steps.iter().map(|step| format!("- {}\n", escaped_for_markdown(step)));
         let written_bytes = text.len();
         while let Some(step) = steps.next() {
-            if text.len() - written_bytes + step.len() > LONGEST_EVIDENCE_BYTES {
-                writeln!(text, "- See the report for {}.", count(1 + steps.count(), "more step")).expect(MEMORY);
+            if text.len() - written_bytes + step.len() > MAX_EVIDENCE_BYTES {
+                writeln!(text, "- See the report for {}.", count(1 + steps.count(), "more step"))
+                    .expect(WRITE_CANNOT_FAIL);
                 break;
             }
             text.push_str(&step);
@@ -273,21 +278,25 @@ pub fn body(finding: &Finding, outcome: &Outcome) -> String {
             format!("netsplit shrank the failing run from {before} to {after}.")
         };
         let minimal = if shrunk.is_minimal { "The result is minimal." } else { "A smaller failing run may exist." };
-        write!(text, "\n{change} {minimal}\n").expect(MEMORY);
+        write!(text, "\n{change} {minimal}\n").expect(WRITE_CANNOT_FAIL);
     }
     if let Some(why) = &finding.not_shrunk {
-        write!(text, "\nThe failing run was not shrunk: {}\n", escaped_for_markdown(why)).expect(MEMORY);
+        write!(text, "\nThe failing run was not shrunk: {}\n", escaped_for_markdown(why)).expect(WRITE_CANNOT_FAIL);
     }
-    let draw = outcome.campaign.draw(&first.cell, first.seed);
+    let params = outcome.campaign.run_params(&first.cell, first.seed);
     text.push_str("\n```sh\n");
     if finding.runs > 0 {
-        writeln!(text, "# Reproduce the original run:\n{}", draw.command()).expect(MEMORY);
+        writeln!(text, "# Reproduce the original run:\n{}", params.command()).expect(WRITE_CANNOT_FAIL);
     }
-    if let Some(folder) = &finding.folder {
-        writeln!(text, "# Replay the recorded run, from the campaign's output directory:\n{}", replay(finding, folder))
-            .expect(MEMORY);
+    if let Some(dir) = &finding.folder {
+        writeln!(
+            text,
+            "# Replay the recorded run, from the campaign's output directory:\n{}",
+            replay_command(finding, dir)
+        )
+        .expect(WRITE_CANNOT_FAIL);
         text.extend(
-            bisect(finding, Path::new(folder), outcome)
+            bisect_command(finding, Path::new(dir), outcome)
                 .map(|command| format!("# Find the commit that introduced the failure:\n{command}\n")),
         );
     }

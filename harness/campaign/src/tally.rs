@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::record::{Ended, Numbers};
+use super::record::{RunOutcome, RunSummary};
 use crate::judge::Overall;
 use crate::report::count;
 use crate::statistics::rule_of_three;
@@ -44,18 +44,18 @@ pub struct Tally {
 
 impl Tally {
     /// Counts a run.
-    pub fn count(&mut self, ended: &Ended) {
-        match ended {
-            Ended::Judged(numbers) => self.count_judged(numbers),
-            Ended::Hung { .. } => self.hung += 1,
-            Ended::OutOfMemory { .. } => self.out_of_memory += 1,
-            Ended::Aborted { .. } => self.aborted += 1,
-            Ended::NotRun { .. } => self.not_run += 1,
+    pub fn add_run(&mut self, outcome: &RunOutcome) {
+        match outcome {
+            RunOutcome::Judged(summary) => self.add_checked_run(summary),
+            RunOutcome::Hung { .. } => self.hung += 1,
+            RunOutcome::OutOfMemory { .. } => self.out_of_memory += 1,
+            RunOutcome::Aborted { .. } => self.aborted += 1,
+            RunOutcome::NotRun { .. } => self.not_run += 1,
         }
     }
 
-    fn count_judged(&mut self, numbers: &Numbers) {
-        let counter = match numbers.overall {
+    fn add_checked_run(&mut self, summary: &RunSummary) {
+        let counter = match summary.overall {
             Overall::Valid => &mut self.valid,
             Overall::Vacuous => &mut self.vacuous,
             Overall::Unknown => &mut self.unknown,
@@ -63,12 +63,12 @@ impl Tally {
             Overall::Invalid => &mut self.invalid,
         };
         *counter += 1;
-        self.operations = self.operations.saturating_add(numbers.operations);
-        self.answered = self.answered.saturating_add(numbers.answered);
-        self.messages = self.messages.saturating_add(numbers.messages);
-        self.simulated_ms = self.simulated_ms.saturating_add(numbers.simulated_ms);
-        self.faults = self.faults.saturating_add(numbers.faults);
-        self.effective = self.effective.saturating_add(numbers.effective);
+        self.operations = self.operations.saturating_add(summary.operations);
+        self.answered = self.answered.saturating_add(summary.answered);
+        self.messages = self.messages.saturating_add(summary.messages);
+        self.simulated_ms = self.simulated_ms.saturating_add(summary.simulated_ms);
+        self.faults = self.faults.saturating_add(summary.faults);
+        self.effective = self.effective.saturating_add(summary.effective);
     }
 
     /// Takes another's counts in.
@@ -96,7 +96,7 @@ impl Tally {
     }
 
     /// Runs that show something that must not be.
-    pub fn broken(&self) -> u64 {
+    pub fn failed_runs(&self) -> u64 {
         self.invalid + self.liveness
     }
 
@@ -106,27 +106,27 @@ impl Tally {
     }
 
     /// Runs that say something of the promise: all that kept it and could have broken it, and all that broke it.
-    pub fn telling(&self) -> u64 {
-        self.valid + self.broken()
+    pub fn conclusive_runs(&self) -> u64 {
+        self.valid + self.failed_runs()
     }
 
     /// Whether there were runs, and none of them says anything.
     pub fn is_vacuous(&self) -> bool {
-        self.runs() > 0 && self.telling() == 0
+        self.runs() > 0 && self.conclusive_runs() == 0
     }
 
     /// The most, at 95 %, that the share of broken runs can be when none of those that say something is broken.
-    pub fn bound(&self) -> Option<f64> {
-        (self.broken() == 0).then(|| rule_of_three(self.telling()))
+    pub fn failure_rate_bound(&self) -> Option<f64> {
+        (self.failed_runs() == 0).then(|| rule_of_three(self.conclusive_runs()))
     }
 
     /// Describes how many conclusive runs failed. If none did, adds the upper bound on the failure rate.
     pub fn describe(&self) -> String {
-        if self.telling() == 0 {
+        if self.conclusive_runs() == 0 {
             return "no conclusive runs".to_owned();
         }
-        let failed = format!("{} of {} failed", self.broken(), count(self.telling(), "conclusive run"));
-        match self.bound() {
+        let failed = format!("{} of {} failed", self.failed_runs(), count(self.conclusive_runs(), "conclusive run"));
+        match self.failure_rate_bound() {
             Some(bound) if bound < 1.0 => {
                 format!("{failed}; the true failure rate is {} (95% confidence)", self.failure_rate())
             }
@@ -137,10 +137,10 @@ impl Tally {
 
     /// Formats the observed failure rate, or its upper bound if no run failed.
     pub(super) fn failure_rate(&self) -> String {
-        match self.bound() {
+        match self.failure_rate_bound() {
             Some(bound) if bound < 1.0 => format!("at most {:.2}%", (100.0 * bound).max(0.01)),
             Some(_) => "too few runs".to_owned(),
-            None => format!("{} of {}", self.broken(), self.telling()),
+            None => format!("{} of {}", self.failed_runs(), self.conclusive_runs()),
         }
     }
 }
@@ -150,24 +150,30 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_pass_that_means_nothing_is_not_among_those_that_bound_something() {
-        let none = Tally { valid: 240, vacuous: 60, ..Tally::default() };
-        let bounded = "0 of 240 conclusive runs failed; the true failure rate is at most 1.25% (95% confidence)";
-        assert_eq!((none.runs(), none.describe()), (300, bounded.into()));
-        let few = Tally { valid: 3, ..Tally::default() };
-        assert_eq!(few.describe(), "0 of 3 conclusive runs failed; too few runs to estimate a failure rate");
-        let some = Tally { invalid: 2, ..none };
-        assert_eq!((some.bound(), some.describe()), (None, "2 of 242 conclusive runs failed".into()));
-        assert_eq!([none, few, some].map(|runs| runs.failure_rate()), ["at most 1.25%", "too few runs", "2 of 242"]);
-        let nothing = Tally { vacuous: 9, unknown: 1, hung: 1, ..Tally::default() };
-        assert!(nothing.is_vacuous() && nothing.describe() == "no conclusive runs");
+    fn vacuous_runs_do_not_count_toward_the_failure_rate_bound() {
+        let no_failures = Tally { valid: 240, vacuous: 60, ..Tally::default() };
+        let expected = "0 of 240 conclusive runs failed; the true failure rate is at most 1.25% (95% confidence)";
+        assert_eq!((no_failures.runs(), no_failures.describe()), (300, expected.into()));
+        let small_sample = Tally { valid: 3, ..Tally::default() };
+        assert_eq!(small_sample.describe(), "0 of 3 conclusive runs failed; too few runs to estimate a failure rate");
+        let two_failures = Tally { invalid: 2, ..no_failures };
+        assert_eq!(
+            (two_failures.failure_rate_bound(), two_failures.describe()),
+            (None, "2 of 242 conclusive runs failed".into())
+        );
+        assert_eq!(
+            [no_failures, small_sample, two_failures].map(|runs| runs.failure_rate()),
+            ["at most 1.25%", "too few runs", "2 of 242"]
+        );
+        let inconclusive = Tally { vacuous: 9, unknown: 1, hung: 1, ..Tally::default() };
+        assert!(inconclusive.is_vacuous() && inconclusive.describe() == "no conclusive runs");
     }
 
     #[test]
-    fn numbers_of_a_stranger_s_runs_do_not_overflow() {
-        let one = Tally { operations: u64::MAX, messages: 1, ..Tally::default() };
-        let mut all = one;
-        all.add(&one);
-        assert_eq!((all.operations, all.messages), (u64::MAX, 2));
+    fn untrusted_counts_do_not_overflow() {
+        let tally = Tally { operations: u64::MAX, messages: 1, ..Tally::default() };
+        let mut sum = tally;
+        sum.add(&tally);
+        assert_eq!((sum.operations, sum.messages), (u64::MAX, 2));
     }
 }

@@ -1,14 +1,14 @@
 //! A campaign for the tests of its parts.
 
 use super::shard::Shard;
-use super::spec::{Cell, Limits, MARK, RunSize, Spec};
+use super::spec::{Cell, FILE_TYPE, Limits, RunSize, Spec};
 
 /// So many cells and seeds, and a canary of seven runs.
 pub(crate) fn spec(cells: usize, seeds: u64) -> Spec {
     let cell =
         |number| Cell { system: "redis".into(), workload: "register".into(), nemesis: format!("nemesis-{number}") };
     Spec {
-        what: MARK.into(),
+        what: FILE_TYPE.into(),
         netsplit: "0.0.0".into(),
         name: "test".into(),
         cells: (0..cells).map(cell).collect(),

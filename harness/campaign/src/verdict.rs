@@ -2,15 +2,15 @@
 //!
 //! A single run that was empty or undecided is what many runs are for: a cell is vacuous when *no* run of it says anything.
 
-use super::accepted::State;
+use super::accepted::KnownIssueState;
 use super::outcome::Outcome;
-use super::regressions::Kept;
+use super::regressions::RegressionStatus;
 use super::summary;
-use crate::judge::worst;
+use crate::judge::worst_exit_code;
 use crate::report::count;
 
 /// Returns the value of the `verdict` field in `results.json` for an exit code.
-fn word(exit_code: u8) -> &'static str {
+fn verdict_for_exit_code(exit_code: u8) -> &'static str {
     match exit_code {
         0 => "valid",
         1 => "invalid",
@@ -31,19 +31,19 @@ pub(super) fn label(verdict: &str) -> &str {
 }
 
 /// Fills in the verdict, the exit code and the reasons.
-pub(super) fn decide(outcome: &mut Outcome) {
-    let mut reasons = failures(outcome);
-    reasons.extend(broken(outcome));
-    reasons.extend(undecided(outcome));
-    outcome.exit_code = worst(reasons.iter().map(|(code, _)| *code));
-    word(outcome.exit_code).clone_into(&mut outcome.verdict);
+pub(super) fn set_verdict(outcome: &mut Outcome) {
+    let mut reasons = internal_errors(outcome);
+    reasons.extend(violations(outcome));
+    reasons.extend(inconclusive_reasons(outcome));
+    outcome.exit_code = worst_exit_code(reasons.iter().map(|(code, _)| *code));
+    verdict_for_exit_code(outcome.exit_code).clone_into(&mut outcome.verdict);
     outcome.reasons = reasons.into_iter().map(|(_, reason)| reason).collect();
 }
 
 type Reason = (u8, String);
 
 /// What keeps the campaign from telling anything that could be trusted.
-fn failures(outcome: &Outcome) -> Vec<Reason> {
+fn internal_errors(outcome: &Outcome) -> Vec<Reason> {
     let mut reasons = Vec::new();
     let canary = &outcome.canary;
     if !canary.alive {
@@ -52,59 +52,68 @@ fn failures(outcome: &Outcome) -> Vec<Reason> {
         } else {
             "netsplit is not behaving as calibrated"
         };
-        reasons.push((70, format!("the canary self-check failed, so {risk}: {}", canary.describe())));
+        reasons.push((70, format!("the canary self-check failed, so {risk}: {}", canary.to_canary())));
     }
     if let Some(first) = outcome.again.differ.first() {
-        let (many, all) = (outcome.again.differing, outcome.again.runs);
-        let what = format!(
-            "{many} of {all} repeated runs were not deterministic (first: {}, seed {})",
+        let (differing, repeated) = (outcome.again.differing, outcome.again.runs);
+        let message = format!(
+            "{differing} of {repeated} repeated runs were not deterministic (first: {}, seed {})",
             first.cell, first.seed
         );
         reasons.push((
             70,
-            format!("{what}; run `netsplit check-determinism` on that scenario to see the first difference"),
+            format!("{message}; run `netsplit check-determinism` on that scenario to see the first difference"),
         ));
     }
-    for one in &outcome.unfinished {
-        let first = &one.first;
-        let runs = format!("{} of {} did not finish", count(one.runs, "run"), first.cell.system);
-        reasons.push((70, format!("{runs} (first: {}, seed {}): {}", first.cell, first.seed, one.why)));
+    for entry in &outcome.unfinished {
+        let first = &entry.first;
+        let runs = format!("{} of {} did not finish", count(entry.runs, "run"), first.cell.system);
+        reasons.push((70, format!("{runs} (first: {}, seed {}): {}", first.cell, first.seed, entry.why)));
     }
-    for one in outcome.regressions.iter().filter(|one| one.kept == Kept::Stale) {
-        reasons.push((70, format!("regression test {} cannot run: {}", one.file, one.why)));
+    for entry in outcome.regressions.iter().filter(|entry| entry.kept == RegressionStatus::Stale) {
+        reasons.push((70, format!("regression test {} cannot run: {}", entry.file, entry.why)));
     }
     reasons
 }
 
 /// What contradicts a promise.
-fn broken(outcome: &Outcome) -> Vec<Reason> {
-    let found = outcome.new_findings().map(|finding| {
-        let stuck = finding.signature.checker == "recovery";
-        let expired = outcome.accepted.iter().find(|one| one.state == State::Expired && one.accepted.is(finding));
-        let expired = expired
-            .map_or_else(String::new, |one| format!("; its known-issue entry expired after {}", one.accepted.until));
-        let alike = outcome.accepted.iter().filter(|one| one.accepted.signature == finding.signature.to_string());
-        let other =
-            alike.flat_map(|one| one.accepted.others(finding)).next().map_or_else(String::new, |(what, first)| {
-                format!("; its known-issue entry does not cover `{what}` operations (first: seed {})", first.seed)
+fn violations(outcome: &Outcome) -> Vec<Reason> {
+    let finding_reasons = outcome.new_findings().map(|finding| {
+        let is_liveness_failure = finding.signature.checker == "recovery";
+        let expired = outcome
+            .accepted
+            .iter()
+            .find(|entry| entry.state == KnownIssueState::Expired && entry.accepted.matches(finding));
+        let expired = expired.map_or_else(String::new, |entry| {
+            format!("; its known-issue entry expired after {}", entry.accepted.until)
+        });
+        let same_signature =
+            outcome.accepted.iter().filter(|entry| entry.accepted.signature == finding.signature.to_string());
+        let uncovered_note = same_signature
+            .flat_map(|entry| entry.accepted.unaccepted_operations(finding))
+            .next()
+            .map_or_else(String::new, |(function, first)| {
+                format!("; its known-issue entry does not cover `{function}` operations (first: seed {})", first.seed)
             });
-        let runs = summary::frequency(finding);
-        (if stuck { 3 } else { 1 }, format!("{}: {runs}{expired}{other}", finding.title()))
+        let frequency = summary::frequency(finding);
+        (if is_liveness_failure { 3 } else { 1 }, format!("{}: {frequency}{expired}{uncovered_note}", finding.title()))
     });
-    let kept = outcome.regressions.iter().filter(|one| one.kept == Kept::Broken);
-    found.chain(kept.map(|one| (1, format!("regression test {} failed: {}", one.file, one.why)))).collect()
+    let failed_regressions = outcome.regressions.iter().filter(|entry| entry.kept == RegressionStatus::Broken);
+    finding_reasons
+        .chain(failed_regressions.map(|entry| (1, format!("regression test {} failed: {}", entry.file, entry.why))))
+        .collect()
 }
 
 /// What leaves a question open.
-fn undecided(outcome: &Outcome) -> Vec<Reason> {
+fn inconclusive_reasons(outcome: &Outcome) -> Vec<Reason> {
     let mut reasons = Vec::new();
     for cell in &outcome.cells {
         if cell.runs.is_vacuous() {
             reasons.push((2, format!("no run of {} could have detected a failure", cell.cell)));
         }
         if cell.runs.unknown > 0 {
-            let (unknown, all) = (cell.runs.unknown, cell.runs.runs());
-            reasons.push((2, format!("a checker could not decide in {unknown} of {all} runs of {}", cell.cell)));
+            let (unknown, total) = (cell.runs.unknown, cell.runs.runs());
+            reasons.push((2, format!("a checker could not decide in {unknown} of {total} runs of {}", cell.cell)));
         }
     }
     if outcome.missing > 0 {
@@ -113,11 +122,11 @@ fn undecided(outcome: &Outcome) -> Vec<Reason> {
     if !outcome.missing_shards.is_empty() {
         reasons.push((2, format!("missing shards: {}", outcome.missing_shards.join(", "))));
     }
-    reasons.extend(outcome.cut_short.iter().map(|what| (2, format!("incomplete results: {what}"))));
+    reasons.extend(outcome.cut_short.iter().map(|description| (2, format!("incomplete results: {description}"))));
     // One shard need not come to every cell; all together do, or what they did not look at is no pass.
-    let unseen = outcome.cells.iter().filter(|cell| cell.runs.runs() == 0).count();
-    if outcome.runs.runs() == 0 || (unseen > 0 && !outcome.campaign.shard.is_part()) {
-        reasons.push((2, format!("{unseen} of {} scenarios were never run", outcome.cells.len())));
+    let cells_without_runs = outcome.cells.iter().filter(|cell| cell.runs.runs() == 0).count();
+    if outcome.runs.runs() == 0 || (cells_without_runs > 0 && !outcome.campaign.shard.is_partial()) {
+        reasons.push((2, format!("{cells_without_runs} of {} scenarios were never run", outcome.cells.len())));
     }
     reasons
 }
@@ -128,7 +137,7 @@ mod tests {
 
     #[test]
     fn stored_verdicts_keep_their_values_and_display_the_standard_names() {
-        let stored = [0, 1, 2, 3, 70].map(word);
+        let stored = [0, 1, 2, 3, 70].map(verdict_for_exit_code);
         assert_eq!(stored, ["valid", "invalid", "unknown", "liveness", "failed"]);
         assert_eq!(stored.map(label), ["valid", "invalid", "inconclusive", "failed to recover", "internal error"]);
     }

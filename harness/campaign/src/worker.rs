@@ -18,19 +18,21 @@ use netsplit_processes::Engine;
 use super::memory;
 use super::protocol::{self, Reply, Request};
 use super::spec::Limits;
+#[doc(hidden)]
+pub use crate::compat::in_worker::*;
 
 /// The hidden command that a worker is.
 pub const COMMAND: &str = "campaign-worker";
 
 /// The longest end of what a worker says on its standard error that is kept, in bytes.
-const KEPT_BYTES: usize = 2000;
+const STDERR_TAIL_BYTES: usize = 2000;
 
 /// The longest line that a worker may say, in bytes.
-pub(super) const LONGEST_LINE_BYTES: u64 = 1 << 20;
+pub(super) const MAX_LINE_BYTES: u64 = 1 << 20;
 
 /// Why there is no answer. The worker is gone.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Lost {
+pub enum WorkerError {
     /// It had not answered in time.
     Hung,
     /// It took more memory than it may.
@@ -42,13 +44,13 @@ pub enum Lost {
 }
 
 /// In a sentence.
-impl std::fmt::Display for Lost {
+impl std::fmt::Display for WorkerError {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
-            Lost::Hung => write!(f, "a run timed out (see --run-timeout)"),
-            Lost::OutOfMemory => write!(f, "a run exceeded the memory limit (see --memory)"),
-            Lost::Stopped => write!(f, "the campaign ran out of time or was interrupted"),
-            Lost::Ended(how) => write!(f, "a worker process failed: {how}"),
+            WorkerError::Hung => write!(f, "a run timed out (see --run-timeout)"),
+            WorkerError::OutOfMemory => write!(f, "a run exceeded the memory limit (see --memory)"),
+            WorkerError::Stopped => write!(f, "the campaign ran out of time or was interrupted"),
+            WorkerError::Ended(how) => write!(f, "a worker process failed: {how}"),
         }
     }
 }
@@ -58,8 +60,8 @@ pub struct Worker {
     child: Child,
     requests: Option<ChildStdin>,
     replies: Receiver<Reply>,
-    said: Arc<Mutex<VecDeque<u8>>>,
-    listener: Option<JoinHandle<()>>,
+    stderr_tail: Arc<Mutex<VecDeque<u8>>>,
+    stderr_reader: Option<JoinHandle<()>>,
     limits: Limits,
 }
 
@@ -72,96 +74,106 @@ impl Worker {
         let (sender, replies) = mpsc::channel();
         let mut output = BufReader::new(child.stdout.take().expect("the stream is piped"));
         std::thread::spawn(move || {
-            while let Some(line) = line(&mut output) {
+            while let Some(line) = read_line(&mut output) {
                 // What node code prints is not for us.
-                if let Some(reply) = protocol::reply(&line)
+                if let Some(reply) = protocol::parse_reply(&line)
                     && sender.send(reply).is_err()
                 {
                     return;
                 }
             }
         });
-        let said = Arc::new(Mutex::new(VecDeque::new()));
-        let (errors, kept) = (child.stderr.take().expect("the stream is piped"), said.clone());
-        let listener = std::thread::spawn(move || keep_the_end(errors, &kept));
-        Ok(Worker { requests: child.stdin.take(), child, replies, said, listener: Some(listener), limits })
+        let stderr_tail = Arc::new(Mutex::new(VecDeque::new()));
+        let (stderr, shared_tail) = (child.stderr.take().expect("the stream is piped"), stderr_tail.clone());
+        let stderr_reader = std::thread::spawn(move || capture_tail(stderr, &shared_tail));
+        Ok(Worker {
+            requests: child.stdin.take(),
+            child,
+            replies,
+            stderr_tail,
+            stderr_reader: Some(stderr_reader),
+            limits,
+        })
     }
 
-    /// What it answers to a request; the time that a run may take begins anew whenever it says that it is alive. It is given up when
-    /// `stop` says so.
-    pub fn ask(&mut self, request: &Request, stop: &dyn Fn() -> bool) -> Result<Reply, Lost> {
-        let line = protocol::line(request);
-        let sent = self.requests.as_mut().is_some_and(|requests| requests.write_all(line.as_bytes()).is_ok());
-        if !sent {
-            return Err(self.ended());
+    /// What it answers to a request; the time that a run may take begins anew whenever it says that it is alive. It is
+    /// given up when
+    /// `should_stop` says so.
+    pub fn send(&mut self, request: &Request, should_stop: &dyn Fn() -> bool) -> Result<Reply, WorkerError> {
+        let line = protocol::encode_line(request);
+        let is_sent = self.requests.as_mut().is_some_and(|requests| requests.write_all(line.as_bytes()).is_ok());
+        if !is_sent {
+            return Err(self.wait_for_exit());
         }
-        let patience = Duration::from_secs(self.limits.seconds);
-        let mut heard = now();
+        let timeout = Duration::from_secs(self.limits.seconds);
+        let mut last_heartbeat = now();
         loop {
-            if stop() {
-                return Err(self.killed(Lost::Stopped));
+            if should_stop() {
+                return Err(self.kill_with(WorkerError::Stopped));
             }
-            match self.replies.recv_timeout(Duration::from_millis(memory::ASK_EVERY_MS)) {
-                Ok(Reply::Alive) => heard = now(),
+            match self.replies.recv_timeout(Duration::from_millis(memory::POLL_INTERVAL_MS)) {
+                Ok(Reply::Alive) => last_heartbeat = now(),
                 Ok(reply) => return Ok(reply),
-                Err(RecvTimeoutError::Disconnected) => return Err(self.ended()),
-                Err(RecvTimeoutError::Timeout) if heard.elapsed() >= patience => return Err(self.killed(Lost::Hung)),
+                Err(RecvTimeoutError::Disconnected) => return Err(self.wait_for_exit()),
+                Err(RecvTimeoutError::Timeout) if last_heartbeat.elapsed() >= timeout => {
+                    return Err(self.kill_with(WorkerError::Hung));
+                }
                 Err(RecvTimeoutError::Timeout) => {
-                    let resident = memory::resident_bytes(&self.child).unwrap_or(0);
-                    if resident > self.limits.memory_mib << 20 {
-                        return Err(self.killed(Lost::OutOfMemory));
+                    let resident_bytes = memory::resident_bytes(&self.child).unwrap_or(0);
+                    if resident_bytes > self.limits.memory_mib << 20 {
+                        return Err(self.kill_with(WorkerError::OutOfMemory));
                     }
                 }
             }
         }
     }
 
-    fn killed(&mut self, lost: Lost) -> Lost {
-        self.end();
-        lost
+    fn kill_with(&mut self, error: WorkerError) -> WorkerError {
+        self.kill();
+        error
     }
 
     /// It closed its output: it has ended, or is about to.
-    fn ended(&mut self) -> Lost {
+    fn wait_for_exit(&mut self) -> WorkerError {
         self.requests = None;
         let status = self.child.wait().map_or_else(|error| error.to_string(), |status| status.to_string());
-        if let Some(listener) = self.listener.take() {
-            let _no_panic = listener.join();
+        if let Some(stderr_reader) = self.stderr_reader.take() {
+            let _join_result = stderr_reader.join();
         }
-        let said: Vec<u8> = self.said.lock().expect("the lock is not poisoned").iter().copied().collect();
-        let said = String::from_utf8_lossy(&said);
-        let last: Vec<&str> = said.lines().map(str::trim).filter(|line| !line.is_empty()).collect();
-        Lost::Ended(if last.is_empty() { status } else { format!("{status}: {}", last.join(" | ")) })
+        let stderr_tail: Vec<u8> = self.stderr_tail.lock().expect("the lock is not poisoned").iter().copied().collect();
+        let stderr_tail = String::from_utf8_lossy(&stderr_tail);
+        let last_lines: Vec<&str> = stderr_tail.lines().map(str::trim).filter(|line| !line.is_empty()).collect();
+        WorkerError::Ended(if last_lines.is_empty() { status } else { format!("{status}: {}", last_lines.join(" | ")) })
     }
 
-    fn end(&mut self) {
+    fn kill(&mut self) {
         self.requests = None;
-        let _gone = self.child.kill();
-        let _gone = self.child.wait();
+        let _ignored = self.child.kill();
+        let _ignored = self.child.wait();
     }
 }
 
 /// A worker that is no longer needed ends.
 impl Drop for Worker {
     fn drop(&mut self) {
-        self.end();
+        self.kill();
     }
 }
 
 /// The next line, without what is beyond the longest; `None` at the end.
-fn line(output: &mut impl BufRead) -> Option<String> {
+fn read_line(output: &mut impl BufRead) -> Option<String> {
     let mut bytes = Vec::new();
-    let read = output.take(LONGEST_LINE_BYTES).read_until(b'\n', &mut bytes).ok()?;
-    (read > 0).then(|| String::from_utf8_lossy(&bytes).into_owned())
+    let bytes_read = output.take(MAX_LINE_BYTES).read_until(b'\n', &mut bytes).ok()?;
+    (bytes_read > 0).then(|| String::from_utf8_lossy(&bytes).into_owned())
 }
 
-fn keep_the_end(mut errors: impl Read, kept: &Mutex<VecDeque<u8>>) {
+fn capture_tail(mut stderr: impl Read, tail: &Mutex<VecDeque<u8>>) {
     let mut chunk = [0; 1024];
-    while let Ok(read @ 1..) = errors.read(&mut chunk) {
-        let mut kept = kept.lock().expect("the lock is not poisoned");
-        kept.extend(&chunk[..read]);
-        let surplus = kept.len().saturating_sub(KEPT_BYTES);
-        kept.drain(..surplus);
+    while let Ok(bytes_read @ 1..) = stderr.read(&mut chunk) {
+        let mut tail = tail.lock().expect("the lock is not poisoned");
+        tail.extend(&chunk[..bytes_read]);
+        let surplus = tail.len().saturating_sub(STDERR_TAIL_BYTES);
+        tail.drain(..surplus);
     }
 }
 

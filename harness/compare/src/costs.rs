@@ -7,11 +7,11 @@ use netsplit_checker::{History, Outcome};
 use netsplit_nemesis::{Fault, NONE, Step, Target};
 
 use crate::plan::case::Case;
-use crate::plan::{BY_HAND, BadConfig, Config, LinkLatency, Plan};
+use crate::plan::{BadConfig, Config, LinkLatency, MANUAL_NEMESIS, Plan};
 use crate::registry::Registry;
 use crate::simulate;
 
-/// Explains the three figures of [`cells`] to a reader of the results.
+/// Explains the three figures of [`measure_cells`] to a reader of the results.
 pub(crate) const METHOD: &str = "Hosts counts every host in the run, including Sentinels and application nodes. Write \
     downtime is the longest time without an acknowledged write while one host is powered off for 15 seconds. Each host \
     is powered off in a separate run, and the worst result is shown. WAN write latency is the median in a run without \
@@ -21,8 +21,8 @@ pub(crate) const METHOD: &str = "Hosts counts every host in the run, including S
 pub(crate) const DOWNTIME_METHOD: &str = "The longest time without an acknowledged write while one host is powered off. \
     Each host is powered off in a separate run, and the worst result is shown.";
 
-/// The column headings for [`cells`].
-pub(crate) const HEADS: [&str; 3] = ["Hosts", "Write downtime on node failure", "WAN write latency"];
+/// The column headings for [`measure_cells`].
+pub(crate) const HEADINGS: [&str; 3] = ["Hosts", "Write downtime on node failure", "WAN write latency"];
 
 /// The healthy time at the start of each run, which is not measured. It is halved for failures that are short.
 const WARM_UP_MS: u64 = 3000;
@@ -56,7 +56,7 @@ impl Downtime {
     }
 
     /// Formats the downtime as the `outage` column of `servers.csv` stores it.
-    fn stored(self) -> String {
+    fn to_stored(self) -> String {
         self.format(STORED_BRIEF, STORED_UNTIL_RESTART)
     }
 
@@ -93,30 +93,30 @@ pub(crate) struct Costs {
 impl Costs {
     /// Measures a system with its default number of nodes.
     pub(crate) fn measure(system: &str, registry: &Registry) -> Costs {
-        let base = Config { system: system.to_owned(), nodes: Config::usual_nodes(registry), ..Config::default() };
+        let base = Config { system: system.to_owned(), nodes: Config::default_nodes(registry), ..Config::default() };
         let failures = host_failures(&base, POWERED_OFF, registry).unwrap_or_default();
         let downtimes = failures.iter().map(|case| downtime(case, &simulate::run(case).ok()?.history));
         let latency = LinkLatency { least_ms: WAN_LATENCY_MS, most_ms: WAN_LATENCY_MS };
         let wan = writes_only(&Config { latency, ..base.clone() }, 2 * WARM_UP_MS, registry).ok();
         Costs {
             hosts: Some(failures.len()).filter(|hosts| *hosts > 0),
-            downtime: downtimes.collect::<Option<Vec<_>>>().and_then(|all| all.into_iter().max()),
+            downtime: downtimes.collect::<Option<Vec<_>>>().and_then(|measured| measured.into_iter().max()),
             wan_write_ms: wan.and_then(|case| median_write_ms(&case)),
         }
     }
 }
 
 /// Measures a system and formats the figures for `servers.csv`.
-pub(crate) fn cells(system: &str, registry: &Registry) -> [String; 3] {
+pub(crate) fn measure_cells(system: &str, registry: &Registry) -> [String; 3] {
     let Costs { hosts, downtime, wan_write_ms } = Costs::measure(system, registry);
-    [hosts.map(|hosts| hosts.to_string()), downtime.map(Downtime::stored), wan_write_ms.map(|ms| format!("{ms} ms"))]
+    [hosts.map(|hosts| hosts.to_string()), downtime.map(Downtime::to_stored), wan_write_ms.map(|ms| format!("{ms} ms"))]
         .map(|cell| cell.unwrap_or_else(|| "–".to_owned()))
 }
 
 /// Plans a run without faults in which clients only write, about twenty times a second.
 fn writes_only(base: &Config, length_ms: u64, registry: &Registry) -> Result<Case, BadConfig> {
     let system = registry.system(&base.system)?;
-    let set = registry.workload("set").ok().filter(|set| registry.served(set, system).is_ok());
+    let set = registry.workload("set").ok().filter(|set| registry.check_supported(set, system).is_ok());
     let config = Config {
         workload: set.or_else(|| registry.workload_for(system)).map_or("set", |workload| workload.name).to_owned(),
         nemesis: NONE.name.to_owned(),
@@ -124,10 +124,10 @@ fn writes_only(base: &Config, length_ms: u64, registry: &Registry) -> Result<Cas
         rate: if set.is_some() { 20 } else { 40 },
         ..base.clone()
     };
-    let case = Case::draw(0, &config, registry)?;
+    let case = Case::generate(0, &config, registry)?;
     let mut plan = Plan { finale: Vec::new(), quiet_ms: 0, ..case.plan.clone() };
     plan.scripts.iter_mut().for_each(|script| script.retain(|planned| !(case.workload.pure)(&planned.op)));
-    case.with(plan)
+    case.with_plan(plan)
 }
 
 /// Plans one run for each host, in which that host is powered off for `length`.
@@ -147,19 +147,20 @@ pub(crate) fn host_failures(base: &Config, length: Duration, registry: &Registry
 fn host_failure(healthy: &Case, host: &str, lasts_ms: u64) -> Result<Case, BadConfig> {
     let fault = Fault::PowerLoss { hosts: vec![Target::Host(host.to_owned())], torn_permille: 0 };
     let step = Step { id: 0, at_ms: healthy.length_ms - lasts_ms, lasts_ms, mid_sync: false, fault };
-    let mut plan = Plan { schedule: vec![step], nemesis: BY_HAND.to_owned(), ..healthy.plan.clone() };
+    let mut plan = Plan { schedule: vec![step], nemesis: MANUAL_NEMESIS.to_owned(), ..healthy.plan.clone() };
     // Clients avoid the failed host, as they would behind a load balancer, so their timeouts do not count as downtime.
-    let others = healthy.finale_nodes.iter().filter(|node| *node != host).cycle();
-    for (planned, other) in plan.scripts.iter_mut().flatten().filter(|planned| planned.node == host).zip(others) {
+    let other_nodes = healthy.finale_nodes.iter().filter(|node| *node != host).cycle();
+    for (planned, other) in plan.scripts.iter_mut().flatten().filter(|planned| planned.node == host).zip(other_nodes) {
         planned.node.clone_from(other);
     }
-    healthy.with(plan)
+    healthy.with_plan(plan)
 }
 
 /// Returns the downtime in a run that [`host_failures`] planned, or `None` if no write succeeded before the failure.
 pub(crate) fn downtime(plan: &Plan, history: &History) -> Option<Downtime> {
     let &Step { at_ms: failure_ms, lasts_ms, .. } = plan.schedule.first()?;
-    let mut times: Vec<u64> = acknowledged(history).map(|write| write.end.clamp(failure_ms, plan.length_ms)).collect();
+    let mut times: Vec<u64> =
+        acknowledged_intervals(history).map(|write| write.end.clamp(failure_ms, plan.length_ms)).collect();
     times.push(plan.length_ms);
     times.sort_unstable();
     let longest_gap_ms = times.windows(2).map(|pair| pair[1] - pair[0]).max().filter(|_| times[0] == failure_ms)?;
@@ -168,17 +169,18 @@ pub(crate) fn downtime(plan: &Plan, history: &History) -> Option<Downtime> {
 
 fn median_write_ms(case: &Case) -> Option<u64> {
     let history = simulate::run(case).ok()?.history;
-    let counted = acknowledged(&history).filter(|write| write.start >= case.start_ms + WARM_UP_MS);
-    let mut latencies: Vec<u64> = counted.map(|write| write.end - write.start).collect();
+    let measured_writes = acknowledged_intervals(&history).filter(|write| write.start >= case.start_ms + WARM_UP_MS);
+    let mut latencies: Vec<u64> = measured_writes.map(|write| write.end - write.start).collect();
     latencies.sort_unstable();
     latencies.get(latencies.len() / 2).copied()
 }
 
 /// Returns the start and end of each acknowledged operation, in milliseconds.
-fn acknowledged(history: &History) -> impl Iterator<Item = Range<u64>> {
+fn acknowledged_intervals(history: &History) -> impl Iterator<Item = Range<u64>> {
     let ms = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
-    let done = history.operations().into_iter().flatten().filter(|write| matches!(write.outcome(), Outcome::Ok(_)));
-    done.filter_map(move |write| Some(ms(write.invocation.time)..ms(write.completion?.time)))
+    let successful =
+        history.operations().into_iter().flatten().filter(|write| matches!(write.outcome(), Outcome::Ok(_)));
+    successful.filter_map(move |write| Some(ms(write.invocation.time)..ms(write.completion?.time)))
 }
 
 #[cfg(test)]
@@ -187,7 +189,7 @@ mod tests {
 
     #[test]
     fn a_single_redis_has_downtime_a_crdt_has_none_and_raft_needs_another_round_trip() {
-        let [redis, raft, crdt] = ["redis", "raft", "crdt"].map(|system| cells(system, &Registry::builtin()));
+        let [redis, raft, crdt] = ["redis", "raft", "crdt"].map(|system| measure_cells(system, &Registry::builtin()));
         assert_eq!(redis[..2], ["6", "all 15 s"]);
         assert_eq!(crdt[..2], ["5", "under 0.5 s"]);
         let ms = |cell: &str| cell.trim_end_matches(" ms").parse::<u64>().expect("the latency was measured");
@@ -198,7 +200,7 @@ mod tests {
     #[test]
     fn a_stored_downtime_keeps_its_label() {
         for (ms, label) in [(120, "< 0.5 s"), (3200, "3.2 s"), (14_900, "until restart")] {
-            let stored = Downtime { gap: Duration::from_millis(ms), powered_off: POWERED_OFF }.stored();
+            let stored = Downtime { gap: Duration::from_millis(ms), powered_off: POWERED_OFF }.to_stored();
             assert_eq!(Downtime::from_stored(&stored).map(Downtime::label).as_deref(), Some(label));
         }
         assert_eq!(Downtime::from_stored("–"), None);

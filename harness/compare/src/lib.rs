@@ -14,13 +14,14 @@
 
 pub mod compare;
 pub mod comparison;
+mod compat;
 pub mod costs;
 pub mod lessons;
 pub mod planted_bugs;
 pub mod servers;
 pub mod speed;
 
-use netsplit_core::{again, capsule, date, judge, pipeline, plan, recording, registry, shrink, simulate};
+use netsplit_core::{capsule, date, judge, pipeline, plan, recording, registry, rerun_command, shrink, simulate};
 use netsplit_programs::cluster;
 use netsplit_report as report;
 use netsplit_systems as _;

@@ -7,12 +7,12 @@ use std::time::Duration;
 
 use cpu_time::ProcessTime;
 
-use crate::judge::{attempted, judge};
+use crate::judge::{check_run, total_operations};
 use crate::plan::Config;
 use crate::plan::case::Case;
 use crate::registry::Registry;
 use crate::simulate;
-use netsplit_campaign::NotRun;
+use netsplit_campaign::SweepError;
 
 /// What some runs of one configuration took, all together. The process must do nothing else meanwhile.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -37,27 +37,27 @@ pub struct Speed {
 
 /// Its name in version 0.1.0.
 #[deprecated(since = "0.2.0", note = "renamed to `NotRun`")]
-pub type NotMeasured = NotRun;
+pub type NotMeasured = SweepError;
 
 impl Speed {
     /// Measures the runs of the seeds from 0.
-    pub fn of(config: &Config, runs: u32, registry: &Registry) -> Result<Speed, NotRun> {
+    pub fn measure(config: &Config, runs: u32, registry: &Registry) -> Result<Speed, SweepError> {
         let mut speed = Speed { runs, ..Speed::default() };
         for seed in 0..u64::from(runs) {
             let start = ProcessTime::now();
-            let case = Case::draw(seed, config, registry)?;
-            let drawn = ProcessTime::now();
+            let case = Case::generate(seed, config, registry)?;
+            let planned_at = ProcessTime::now();
             let recording = simulate::run(&case)?;
-            let simulated = ProcessTime::now();
-            let results = judge(&case, &recording);
-            let judged = ProcessTime::now();
+            let simulated_at = ProcessTime::now();
+            let results = check_run(&case, &recording);
+            let checked_at = ProcessTime::now();
             simulate::idle(&case, recording.simulated);
-            speed.idle += judged.elapsed();
-            speed.drawing += drawn.duration_since(start);
-            speed.simulating += simulated.duration_since(drawn);
-            speed.judging += judged.duration_since(simulated);
+            speed.idle += checked_at.elapsed();
+            speed.drawing += planned_at.duration_since(start);
+            speed.simulating += simulated_at.duration_since(planned_at);
+            speed.judging += checked_at.duration_since(simulated_at);
             let overall = &results.stats.overall;
-            speed.operations += attempted(overall);
+            speed.operations += total_operations(overall);
             speed.messages += results.messages;
             speed.simulated += results.simulated;
         }
@@ -70,7 +70,7 @@ impl Speed {
     }
 
     /// CPU of one run, in seconds.
-    pub fn cpu_of_one(&self) -> f64 {
+    pub fn cpu_seconds_per_run(&self) -> f64 {
         self.cpu().as_secs_f64() / f64::from(self.runs.max(1))
     }
 }
@@ -82,7 +82,7 @@ mod tests {
     #[test]
     fn all_parts_of_a_run_are_measured() {
         let config = Config { time_limit: Duration::from_secs(5), ..Config::default() };
-        let speed = Speed::of(&config, 2, &Registry::builtin()).expect("embedded Redis needs nothing");
+        let speed = Speed::measure(&config, 2, &Registry::builtin()).expect("embedded Redis needs nothing");
         assert!(speed.operations > 300 && speed.messages > 2 * speed.operations, "{speed:?}");
         assert!(speed.simulated >= Duration::from_secs(12), "two runs, each with its quiet period: {speed:?}");
         // Other tests run in this process: how much CPU it was says nothing here.

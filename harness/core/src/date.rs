@@ -4,19 +4,20 @@ use std::time::{Duration, SystemTime};
 
 use serde::{Deserialize, Deserializer};
 
-const EXAMPLE: &str = "2027-03-01";
+const EXAMPLE_DATE: &str = "2027-03-01";
 
 /// This day.
 #[expect(clippy::disallowed_methods, reason = "what depends on the day notes it, and a run reads it from there")]
 pub fn today() -> String {
-    humantime::format_rfc3339(SystemTime::now()).to_string().chars().take(EXAMPLE.len()).collect()
+    humantime::format_rfc3339(SystemTime::now()).to_string().chars().take(EXAMPLE_DATE.len()).collect()
 }
 
 /// When a day begins, since the epoch; an `Err` says how one is written.
-pub fn begins(day: &str) -> Result<Duration, String> {
-    let begins = humantime::parse_rfc3339(&format!("{day}T00:00:00Z")).ok().filter(|_| day.len() == EXAMPLE.len());
-    let since_epoch = begins.and_then(|begins| begins.duration_since(SystemTime::UNIX_EPOCH).ok());
-    since_epoch.ok_or_else(|| format!("`{}` is not a valid date; use the format of {EXAMPLE}", day.escape_debug()))
+pub fn parse_date(day: &str) -> Result<Duration, String> {
+    let midnight =
+        humantime::parse_rfc3339(&format!("{day}T00:00:00Z")).ok().filter(|_| day.len() == EXAMPLE_DATE.len());
+    let since_epoch = midnight.and_then(|midnight| midnight.duration_since(SystemTime::UNIX_EPOCH).ok());
+    since_epoch.ok_or_else(|| format!("`{}` is not a valid date; use the format of {EXAMPLE_DATE}", day.escape_debug()))
 }
 
 /// A day, as a date of TOML or as a text.
@@ -31,10 +32,10 @@ pub fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String,
         Day::Date(date) => date.to_string(),
         Day::Text(text) => text,
     };
-    begins(&text).map(|_| text).map_err(serde::de::Error::custom)
+    parse_date(&text).map(|_| text).map_err(serde::de::Error::custom)
 }
 
 /// The same for one that may be left out.
-pub(crate) fn deserialize_some<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<String>, D::Error> {
+pub(crate) fn deserialize_optional<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<String>, D::Error> {
     deserialize(deserializer).map(Some)
 }

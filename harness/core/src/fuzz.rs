@@ -35,9 +35,9 @@ pub(crate) fn mutated(valid: impl Strategy<Value = Vec<u8>>) -> impl Strategy<Va
     let byte = prop_oneof![any::<u8>(), select(&b"\0\x01\xff\r\n\"[{9-"[..])];
     let edits = prop::collection::vec((any::<Index>(), 0..2_usize, prop::option::of(byte)), 0..4);
     (valid, edits).prop_map(|(mut bytes, edits)| {
-        for (index, removed, inserted) in edits {
+        for (index, remove_count, inserted_byte) in edits {
             let start = index.index(bytes.len() + 1);
-            bytes.splice(start..bytes.len().min(start + removed), inserted);
+            bytes.splice(start..bytes.len().min(start + remove_count), inserted_byte);
         }
         bytes
     })

@@ -16,11 +16,11 @@
 //! | [`judge`] | Runs the checkers and computes the verdict. |
 //! | [`plan`] | Generates a plan from a seed, and parses fault schedule files. |
 //! | [`registry`], [`builtin`] | Look up systems, workloads and nemeses by name. |
-//! | [`deployment`], [`dialogue`] | Define the interface to Rust nodes, real programs and Maelstrom nodes. |
+//! | [`deployment`], [`stdio_protocol`] | Define the interface to Rust nodes, real programs and Maelstrom nodes. |
 //! | [`cluster`] | Defines the contents of a config file as plain data. |
 //! | [`recording`] | Stores the history and the network traffic, and computes the digest. |
 //! | [`untrusted`], [`program_output`] | Limit and escape input that netsplit does not control. |
-//! | [`again`], [`notice`], [`text`], [`unknown`] | Format replay commands, notices, counts and suggestions. |
+//! | [`rerun_command`], [`notice`], [`text`], [`unknown`] | Format replay commands, notices, counts and suggestions. |
 //! | [`date`], [`real_duration`] | Parse dates and real-time limits. |
 //!
 //! # Link-time registration
@@ -39,14 +39,13 @@
 //! `netsplit` links all three crates, and `netsplit-testing` links the first two. Rust links a dependency only if the
 //! code names it, so a crate that needs only the registration has a line such as `use netsplit_report as _;`.
 
-pub mod again;
 pub mod builtin;
 pub mod capsule;
 pub mod cluster;
 pub mod commits;
+mod compat;
 pub mod date;
 pub mod deployment;
-pub mod dialogue;
 #[cfg(test)]
 #[expect(dead_code, reason = "the file is shared with the tests of other crates")]
 mod fuzz;
@@ -59,8 +58,10 @@ pub mod real_duration;
 pub mod recording;
 pub mod registry;
 pub mod regressions;
+pub mod rerun_command;
 pub mod shrink;
 pub mod simulate;
+pub mod stdio_protocol;
 pub mod text;
 pub mod unknown;
 pub mod untrusted;

@@ -5,13 +5,13 @@ use std::sync::OnceLock;
 static LISTENER: OnceLock<fn(&str)> = OnceLock::new();
 
 /// Says it to whoever listens. Nobody does in tests.
-pub(crate) fn give(text: &str) {
+pub(crate) fn emit(text: &str) {
     if let Some(listener) = LISTENER.get() {
         listener(text);
     }
 }
 
 /// Hears all notices of this process from now on. The first listener stays.
-pub fn listen(listener: fn(&str)) {
-    let _is_heard_already = LISTENER.set(listener);
+pub fn set_listener(listener: fn(&str)) {
+    let _ignored = LISTENER.set(listener);
 }

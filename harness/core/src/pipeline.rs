@@ -4,13 +4,13 @@
 use std::io;
 use std::path::Path;
 
-use crate::again::Caller;
 use crate::capsule::{self, Capsule, Files, Reports};
 use crate::cluster::ProgramCluster;
 use crate::judge::signature::Signature;
-use crate::judge::{Results, judge};
+use crate::judge::{Results, check_run};
 use crate::plan::case::Case;
-use crate::simulate::{self, NoRun, Recording, Unfinished};
+use crate::rerun_command::Launcher;
+use crate::simulate::{self, Recording, SimulationError, UnfinishedRun};
 
 /// How many of several runs, which differ in their seeds alone, ended like this one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,15 +34,15 @@ pub struct Trial {
 
 impl Trial {
     /// Runs and judges a case.
-    pub fn of(case: Case) -> Result<Trial, NoRun> {
-        Trial::or_log(case).map_err(|unfinished| unfinished.reason)
+    pub fn run(case: Case) -> Result<Trial, SimulationError> {
+        Trial::run_with_log(case).map_err(|unfinished| unfinished.reason)
     }
 
     /// The same, with the log of a run that did not come to its end.
     #[doc(hidden)]
-    pub fn or_log(case: Case) -> Result<Trial, Unfinished> {
-        let recording = simulate::run_or_log(&case)?;
-        let results = judge(&case, &recording);
+    pub fn run_with_log(case: Case) -> Result<Trial, UnfinishedRun> {
+        let recording = simulate::run_with_log(&case)?;
+        let results = check_run(&case, &recording);
         Ok(Trial { case, recording, results })
     }
 
@@ -51,37 +51,38 @@ impl Trial {
         Signature::all(&self.case, &self.results)
     }
 
-    /// Writes the capsule, the history and the reports to `folder`, which appears when all of it is written, and points the
+    /// Writes the capsule, the history and the reports to `dir`, which appears when all of it is written, and points
+    /// the
     /// `latest` beside it there.
-    pub fn write(&self, folder: &Path, redis_version: Option<&str>) -> io::Result<()> {
-        capsule::write(folder, &self.files(folder, redis_version, None)?)?;
-        self.case.plan.cluster.iter().for_each(ProgramCluster::remember);
-        capsule::point_latest(folder)
+    pub fn write(&self, dir: &Path, redis_version: Option<&str>) -> io::Result<()> {
+        capsule::write(dir, &self.files(dir, redis_version, None)?)?;
+        self.case.plan.cluster.iter().for_each(ProgramCluster::allow_persistently);
+        capsule::point_latest(dir)
     }
 
-    /// What is written of it to `folder`; `frequency` says how many runs like it there are, where that was counted.
-    pub fn files(&self, folder: &Path, redis_version: Option<&str>, frequency: Option<Frequency>) -> io::Result<Files> {
-        self.rendered(folder, redis_version, frequency, None)
+    /// What is written of it to `dir`; `frequency` says how many runs like it there are, where that was counted.
+    pub fn files(&self, dir: &Path, redis_version: Option<&str>, frequency: Option<Frequency>) -> io::Result<Files> {
+        self.render_files(dir, redis_version, frequency, None)
     }
 
     /// The same, with the command by which that was counted.
     #[doc(hidden)]
-    pub fn files_counted_by(&self, folder: &Path, frequency: Frequency, command: &str) -> io::Result<Files> {
-        self.rendered(folder, None, Some(frequency), Some(command))
+    pub fn files_with_frequency(&self, dir: &Path, frequency: Frequency, command: &str) -> io::Result<Files> {
+        self.render_files(dir, None, Some(frequency), Some(command))
     }
 
-    fn rendered(
+    fn render_files(
         &self,
-        folder: &Path,
+        dir: &Path,
         redis_version: Option<&str>,
         frequency: Option<Frequency>,
-        counted_by: Option<&str>,
+        frequency_command: Option<&str>,
     ) -> io::Result<Files> {
         let Trial { case, recording, results } = self;
-        let capsule = Capsule::of(case, results, redis_version.map(str::to_owned)).having_read(recording);
-        let replay = Caller::of(case.system.name).replay(&folder.join("capsule.json"));
-        let request = ReportRequest { trial: self, directory: folder, replay: &replay, frequency, counted_by };
-        capsule::files(&capsule, recording, results, render_reports(&request)?)
+        let capsule = Capsule::new(case, results, redis_version.map(str::to_owned)).with_file_digests(recording);
+        let replay = Launcher::for_system(case.system.name).replay_command(&dir.join("capsule.json"));
+        let request = ReportRequest { trial: self, directory: dir, replay: &replay, frequency, frequency_command };
+        capsule::output_files(&capsule, recording, results, render_reports(&request)?)
     }
 }
 
@@ -100,7 +101,7 @@ pub struct ReportRequest<'a> {
     /// How often other seeds had the same result, if that was measured.
     pub frequency: Option<Frequency>,
     /// The command that measured `frequency`.
-    pub counted_by: Option<&'a str>,
+    pub frequency_command: Option<&'a str>,
 }
 
 inventory::collect!(ReportRenderer);

@@ -9,19 +9,19 @@ use netsplit_runtime::catalog::Catalog;
 use netsplit_runtime::system::System;
 use netsplit_workloads::Workload;
 
-use crate::builtin::{DRAWN, Drawn};
 pub use crate::builtin::{NEMESES, WORKLOADS};
+use crate::builtin::{NEMESIS_ENTRIES, NemesisEntry};
 use crate::cluster::ProgramCluster;
 use crate::cluster::plugin;
-use crate::cluster::ready_made::ReadyMade;
+use crate::cluster::ready_made::BuiltInServer;
 use crate::deployment::{self, Deployment};
 pub use crate::unknown::Unknown;
-use crate::unknown::{find, quoted, resolve_fault_alias};
+use crate::unknown::{find, format_names, resolve_fault_alias};
 
 /// A workload that a system does not offer enough for.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("workload `{workload}` needs {missing}, which system `{system}` does not provide; try {instead}")]
-pub struct NotServed {
+pub struct UnsupportedWorkloadError {
     workload: String,
     missing: String,
     system: String,
@@ -49,66 +49,67 @@ pub struct Registry(Arc<Tables>);
 #[derive(Clone, Default)]
 struct Tables {
     systems: Vec<&'static System>,
-    weakened: Vec<&'static System>,
+    buggy_variants: Vec<&'static System>,
     unlisted: Vec<&'static System>,
     workloads: Vec<&'static Workload>,
     nemeses: Vec<&'static Nemesis>,
     cluster: Option<ProgramCluster>,
-    ready_made: &'static [ReadyMade],
+    builtin_servers: &'static [BuiltInServer],
 }
 
 impl Registry {
     /// All that netsplit brings.
     pub fn builtin() -> Registry {
         let catalog = Catalog::linked();
-        let registry = Registry::of(catalog.systems);
-        registry.with(|tables| {
-            tables.weakened.extend(catalog.weakened);
+        let registry = Registry::new(catalog.systems);
+        registry.modify(|tables| {
+            tables.buggy_variants.extend(catalog.buggy_variants);
             tables.unlisted.extend(catalog.unlisted);
-            tables.ready_made = plugin::built_in_servers();
+            tables.builtin_servers = plugin::built_in_servers();
         })
     }
 
     /// These systems, the first of which is run if none is named, and netsplit's workloads and nemeses.
-    pub fn of(systems: &'static [System]) -> Registry {
+    pub fn new(systems: &'static [System]) -> Registry {
         let tables = Tables {
             systems: systems.iter().collect(),
             workloads: WORKLOADS.iter().collect(),
             nemeses: NEMESES.iter().collect(),
             ..Tables::default()
         };
-        Registry(Arc::new(tables)).with(|_| ())
+        Registry(Arc::new(tables)).modify(|_| ())
     }
 
     /// With these workloads before the others. Panics if two have one name.
     #[must_use]
     pub fn with_workloads(self, workloads: &'static [Workload]) -> Registry {
-        self.with(|tables| drop(tables.workloads.splice(0..0, workloads)))
+        self.modify(|tables| drop(tables.workloads.splice(0..0, workloads)))
     }
 
     /// With these nemeses after the others. Panics if two have one name.
     #[must_use]
     pub fn with_nemeses(self, nemeses: &'static [Nemesis]) -> Registry {
-        self.with(|tables| tables.nemeses.extend(nemeses))
+        self.modify(|tables| tables.nemeses.extend(nemeses))
     }
 
     /// With no workload but this one.
     #[must_use]
-    pub fn with_only(self, workload: &'static Workload) -> Registry {
-        self.with(|tables| tables.workloads = vec![workload])
+    pub fn with_only_workload(self, workload: &'static Workload) -> Registry {
+        self.modify(|tables| tables.workloads = vec![workload])
     }
 
     /// With this system after the others, unless it is there.
     #[must_use]
     pub fn with_system(self, system: &'static System) -> Registry {
-        if self.system(system.name).is_ok() { self } else { self.with(|tables| tables.systems.push(system)) }
+        if self.system(system.name).is_ok() { self } else { self.modify(|tables| tables.systems.push(system)) }
     }
 
     /// With a cluster of programs in the place of all systems, and what its clients can do in the place of all workloads.
     #[must_use]
     pub fn with_cluster(&self, cluster: &ProgramCluster) -> Registry {
-        let overrides = deployment::of(Some(cluster)).settings().nemesis_overrides;
-        let overridden = |usual: &&'static Nemesis| overrides.iter().find(|it| it.name == usual.name).unwrap_or(usual);
+        let overrides = deployment::for_cluster(Some(cluster)).settings().nemesis_overrides;
+        let overridden =
+            |nemesis: &&'static Nemesis| overrides.iter().find(|it| it.name == nemesis.name).unwrap_or(nemesis);
         let nemeses = self.0.nemeses.iter().map(overridden).collect();
         Registry(Arc::new(Tables {
             systems: vec![cluster.system()],
@@ -122,14 +123,15 @@ impl Registry {
     /// The registry of runs that have this description of their programs: itself, if they have none.
     #[must_use]
     #[doc(hidden)]
-    pub fn of_runs(&self, cluster: Option<&ProgramCluster>) -> Registry {
+    pub fn with_optional_cluster(&self, cluster: Option<&ProgramCluster>) -> Registry {
         cluster.map_or_else(|| self.clone(), |cluster| self.with_cluster(cluster))
     }
 
-    fn with(mut self, change: impl FnOnce(&mut Tables)) -> Registry {
+    fn modify(mut self, change: impl FnOnce(&mut Tables)) -> Registry {
         let tables = Arc::make_mut(&mut self.0);
         change(tables);
-        let systems = tables.systems.iter().chain(&tables.weakened).chain(&tables.unlisted).map(|system| system.name);
+        let systems =
+            tables.systems.iter().chain(&tables.buggy_variants).chain(&tables.unlisted).map(|system| system.name);
         assert_distinct("system", systems);
         assert_distinct("workload", tables.workloads.iter().map(|workload| workload.name));
         assert_distinct("nemesis", tables.nemeses.iter().map(|nemesis| nemesis.name));
@@ -144,12 +146,12 @@ impl Registry {
     /// What runs on the nodes of its systems.
     #[doc(hidden)]
     pub fn deployment(&self) -> Box<dyn Deployment + '_> {
-        deployment::of(self.0.cluster.as_ref())
+        deployment::for_cluster(self.0.cluster.as_ref())
     }
 
     /// The clusters of well-known programs that a name is enough for.
-    pub fn ready_made(&self) -> &'static [ReadyMade] {
-        self.0.ready_made
+    pub fn builtin_servers(&self) -> &'static [BuiltInServer] {
+        self.0.builtin_servers
     }
 
     /// The systems that a list shows.
@@ -158,13 +160,13 @@ impl Registry {
     }
 
     /// Systems with a planted bug that `netsplit planted-bugs` looks for, and that a list shows apart.
-    pub fn weakened(&self) -> &[&'static System] {
-        &self.0.weakened
+    pub fn buggy_variants(&self) -> &[&'static System] {
+        &self.0.buggy_variants
     }
 
     #[doc(hidden)]
     pub fn zoo(&self) -> &[&'static System] {
-        self.weakened()
+        self.buggy_variants()
     }
 
     /// All workloads.
@@ -178,27 +180,33 @@ impl Registry {
     }
 
     /// The nemeses that a swarm draws from; a user's own are among them.
-    pub(crate) fn nemeses_of_swarms(&self) -> Vec<&'static Nemesis> {
-        self.nemeses_but(|drawn| !drawn.by_swarms)
+    pub(crate) fn swarm_nemeses(&self) -> Vec<&'static Nemesis> {
+        self.nemeses_except(|entry| !entry.in_swarms)
     }
 
     /// The nemeses that are a row of the comparison for each system; a user's own are among them.
     #[doc(hidden)]
-    pub fn nemeses_of_comparison(&self) -> Vec<&'static Nemesis> {
-        self.nemeses_but(|drawn| !drawn.in_comparison)
+    pub fn comparison_nemeses(&self) -> Vec<&'static Nemesis> {
+        self.nemeses_except(|entry| !entry.in_comparison)
     }
 
-    fn nemeses_but(&self, is_left_out: fn(&Drawn) -> bool) -> Vec<&'static Nemesis> {
-        let left_out =
-            |nemesis: &&&Nemesis| DRAWN.iter().any(|drawn| drawn.nemesis.name == nemesis.name && is_left_out(drawn));
-        self.0.nemeses.iter().filter(|nemesis| !left_out(nemesis)).copied().collect()
+    fn nemeses_except(&self, exclude: fn(&NemesisEntry) -> bool) -> Vec<&'static Nemesis> {
+        let is_excluded = |nemesis: &&&Nemesis| {
+            NEMESIS_ENTRIES.iter().any(|entry| entry.nemesis.name == nemesis.name && exclude(entry))
+        };
+        self.0.nemeses.iter().filter(|nemesis| !is_excluded(nemesis)).copied().collect()
     }
 
     /// The system of this name.
     pub fn system(&self, name: &str) -> Result<&'static System, Unknown> {
-        let mut all = self.0.systems.iter().chain(&self.0.weakened).chain(&self.0.unlisted);
-        let known = self.0.systems.iter().map(|system| system.name).chain(self.0.ready_made.iter().map(|one| one.name));
-        all.find(|system| system.name == name).copied().ok_or_else(|| Unknown::new("system", name, known))
+        let mut all_systems = self.0.systems.iter().chain(&self.0.buggy_variants).chain(&self.0.unlisted);
+        let known_names = self
+            .0
+            .systems
+            .iter()
+            .map(|system| system.name)
+            .chain(self.0.builtin_servers.iter().map(|server| server.name));
+        all_systems.find(|system| system.name == name).copied().ok_or_else(|| Unknown::new("system", name, known_names))
     }
 
     /// The workload of this name.
@@ -226,30 +234,30 @@ impl Registry {
 
     /// The first workload that `system` serves.
     pub fn workload_for(&self, system: &System) -> Option<&'static Workload> {
-        self.0.workloads.iter().copied().find(|workload| lacking(workload, system).is_empty())
+        self.0.workloads.iter().copied().find(|workload| missing_capabilities(workload, system).is_empty())
     }
 
     /// Whether `system` offers all that `workload` needs.
-    pub fn served(&self, workload: &Workload, system: &System) -> Result<(), NotServed> {
-        let missing = lacking(workload, system);
+    pub fn check_supported(&self, workload: &Workload, system: &System) -> Result<(), UnsupportedWorkloadError> {
+        let missing = missing_capabilities(workload, system);
         if missing.is_empty() {
             return Ok(());
         }
-        let workloads = self.0.workloads.iter().filter(|other| lacking(other, system).is_empty());
-        let systems = self.0.systems.iter().filter(|other| lacking(workload, other).is_empty());
-        let instead: Vec<String> = [
+        let workloads = self.0.workloads.iter().filter(|other| missing_capabilities(other, system).is_empty());
+        let systems = self.0.systems.iter().filter(|other| missing_capabilities(workload, other).is_empty());
+        let suggestions: Vec<String> = [
             ("workload", workloads.map(|workload| workload.name).collect()),
             ("system", systems.map(|system| system.name).collect()),
         ]
         .into_iter()
         .filter(|(_, names): &(_, Vec<_>)| !names.is_empty())
-        .map(|(kind, names)| format!("{kind} {}", quoted(names.into_iter().take(PROPOSED))))
+        .map(|(kind, names)| format!("{kind} {}", format_names(names.into_iter().take(MAX_SUGGESTIONS))))
         .collect();
-        Err(NotServed {
+        Err(UnsupportedWorkloadError {
             workload: workload.name.into(),
             missing: missing.join(", "),
             system: system.name.into(),
-            instead: instead.join(", or "),
+            instead: suggestions.join(", or "),
         })
     }
 }
@@ -261,12 +269,12 @@ impl std::fmt::Debug for Registry {
     }
 }
 
-fn lacking(workload: &Workload, system: &System) -> Vec<&'static str> {
-    workload.needs.iter().filter(|need| !system.offers.contains(need)).map(|need| need.word()).collect()
+fn missing_capabilities(workload: &Workload, system: &System) -> Vec<&'static str> {
+    workload.needs.iter().filter(|need| !system.offers.contains(need)).map(|need| need.description()).collect()
 }
 
 /// As many workloads and systems are proposed where those that were named don't fit.
-const PROPOSED: usize = 5;
+const MAX_SUGGESTIONS: usize = 5;
 
 fn assert_distinct(kind: &str, names: impl Iterator<Item = &'static str>) {
     let mut seen = BTreeSet::new();
@@ -282,11 +290,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_unknown_name_is_answered_with_the_nearest_and_where_all_are() {
-        let system = |name| Registry::builtin().system(name).err().expect("no such system").to_string();
-        let error = system("rediss");
+    fn unknown_name_error_suggests_a_match_and_the_list_command() {
+        let lookup_error = |name| Registry::builtin().system(name).err().expect("no such system").to_string();
+        let error = lookup_error("rediss");
         assert!(error.contains("did you mean `redis`") && error.contains("run `netsplit list systems`"), "{error}");
-        assert!(!system("zzz").contains("mean"));
+        assert!(!lookup_error("zzz").contains("mean"));
     }
 
     #[test]
@@ -296,7 +304,7 @@ mod tests {
 
         let plan = |nemesis: &str| {
             let config = Config { nemesis: nemesis.into(), rate: 1, ..Config::default() };
-            Case::draw(3, &config, &Registry::builtin()).expect("the names are known").plan
+            Case::generate(3, &config, &Registry::builtin()).expect("the names are known").plan
         };
         assert_eq!(plan("partition+kill"), plan("partition,crash"));
         for (alias, name) in crate::unknown::FAULT_ALIASES {
@@ -315,20 +323,20 @@ mod tests {
     fn a_users_registry_holds_the_users_systems_and_no_others() {
         const MINE: System =
             System { name: "mine", offers: &[Offer::Other("a lottery")], ..netsplit_systems::shortener::redis::REDIS };
-        const DRAW: Workload =
+        const LOTTERY: Workload =
             Workload { name: "draw", needs: &[Offer::Other("a lottery")], ..netsplit_workloads::register::REGISTER };
-        let registry = Registry::of(&[MINE]).with_workloads(&[DRAW]);
+        let registry = Registry::new(&[MINE]).with_workloads(&[LOTTERY]);
         assert!(registry.system("mine").is_ok() && registry.system("redis").is_err());
         assert_eq!(registry.workload_for(&MINE).map(|workload| workload.name), Some("draw"));
         let register = registry.workload("register").expect("the built-in workloads are registered");
-        let error = registry.served(register, &MINE).expect_err("the system has no link API").to_string();
+        let error = registry.check_supported(register, &MINE).expect_err("the system has no link API").to_string();
         assert!(error.ends_with("system `mine` does not provide; try workload `draw`"), "{error}");
     }
 
     #[test]
-    fn of_two_with_one_name_neither_can_be_meant() {
-        const TWICE: &[Workload] = &[netsplit_workloads::register::REGISTER];
-        let message = std::panic::catch_unwind(|| Registry::builtin().with_workloads(TWICE)).err();
+    fn duplicate_names_panic() {
+        const DUPLICATE: &[Workload] = &[netsplit_workloads::register::REGISTER];
+        let message = std::panic::catch_unwind(|| Registry::builtin().with_workloads(DUPLICATE)).err();
         let message = message.and_then(|panic| panic.downcast::<String>().ok()).expect("the panic has a message");
         assert_eq!(*message, "duplicate name in the registry: workload `register`");
     }

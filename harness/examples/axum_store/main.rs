@@ -31,7 +31,7 @@ use tokio::sync::mpsc;
 type Versioned = (u64, String, String);
 
 struct Store {
-    me: String,
+    own_address: String,
     peers: Vec<String>,
     values: Mutex<HashMap<String, Versioned>>,
 }
@@ -39,12 +39,12 @@ struct Store {
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Result<(), Box<dyn Error>> {
     let mut arguments = std::env::args().skip(1);
-    let (Some(clients), Some(me), Some(peers)) = (arguments.next(), arguments.next(), arguments.next()) else {
+    let (Some(clients), Some(own_address), Some(peers)) = (arguments.next(), arguments.next(), arguments.next()) else {
         return Err("usage: axum_store CLIENT_ADDRESS NODE_ADDRESS PEER_ADDRESS,PEER_ADDRESS...".into());
     };
     let peers = peers.split(',').map(str::to_owned).collect();
-    let store = Arc::new(Store { me: me.clone(), peers, values: Mutex::default() });
-    tokio::spawn(serve_nodes(TcpListener::bind(&me).await?, store.clone()));
+    let store = Arc::new(Store { own_address: own_address.clone(), peers, values: Mutex::default() });
+    tokio::spawn(serve_nodes(TcpListener::bind(&own_address).await?, store.clone()));
     let routes = Router::new()
         .route("/health", get(|| async { "ok" }))
         .route("/kv/{key}", get(read).put(write))
@@ -62,7 +62,7 @@ async fn read(State(store): State<Arc<Store>>, Path(key): Path<String>) -> Resul
 
 async fn write(State(store): State<Arc<Store>>, Path(key): Path<String>, value: String) -> Result<(), StatusCode> {
     let version = store.newest(&key).await?.map_or(1, |newest| newest.0 + 1);
-    store.call_majority(format!("put {key} {version} {} {value}", store.me)).await?;
+    store.call_majority(format!("put {key} {version} {} {value}", store.own_address)).await?;
     Ok(())
 }
 
@@ -98,8 +98,8 @@ impl Store {
         let (verb, rest) = request.split_once(' ').unwrap_or_default();
         let (key, versioned) = rest.split_once(' ').unwrap_or((rest, ""));
         if let (true, Some(new)) = (verb == "put", parse(versioned)) {
-            let present = values.entry(key.to_owned()).or_default();
-            *present = new.max(present.clone());
+            let current = values.entry(key.to_owned()).or_default();
+            *current = new.max(current.clone());
         }
         values.get(key).map(|(version, writer, value)| format!("{version} {writer} {value}")).unwrap_or_default()
     }

@@ -9,13 +9,14 @@
 //! | `deployment` | Implements the interfaces of [`netsplit_core::cluster::plugin`] and [`netsplit_core::deployment`]. |
 
 pub mod cluster;
+mod compat;
 mod deployment;
 #[cfg(test)]
 #[path = "../../core/src/fuzz.rs"]
 mod fuzz;
 pub mod maelstrom;
 
-use netsplit_core::{builtin, dialogue, program_output, recording, unknown, untrusted};
+use netsplit_core::{builtin, program_output, recording, stdio_protocol, unknown, untrusted};
 #[cfg(test)]
 use netsplit_core::{plan, registry};
 #[cfg(test)]

@@ -6,7 +6,7 @@
 use netsplit_checker::finding::{Context, Finding};
 use netsplit_checker::{Evidence, Operation};
 
-use super::story::Story;
+use super::story::ReportContext;
 use super::words;
 use crate::judge::{invariants, monotonic};
 
@@ -16,12 +16,12 @@ const MAX_SUMMARY_CHARS: usize = 900;
 /// Anomalies that have no typed finding: the stable name, the name in the title, and what the system did.
 const TITLES: &[(&str, &str, &str)] = &[
     // Transactions
-    ("G0", "Write cycle", NO_ORDER),
-    ("G1c", "Circular information flow", NO_ORDER),
-    ("G-single", "Read skew", NO_ORDER),
-    ("G-nonadjacent", "Dependency cycle", NO_ORDER),
-    ("G2-item", "Write skew", NO_ORDER),
-    ("G-update", "Dependency cycle", NO_ORDER),
+    ("G0", "Write cycle", NO_VALID_ORDER),
+    ("G1c", "Circular information flow", NO_VALID_ORDER),
+    ("G-single", "Read skew", NO_VALID_ORDER),
+    ("G-nonadjacent", "Dependency cycle", NO_VALID_ORDER),
+    ("G2-item", "Write skew", NO_VALID_ORDER),
+    ("G-update", "Dependency cycle", NO_VALID_ORDER),
     ("G1a", "Aborted read", "exposed a write of a failed transaction"),
     ("G1b", "Intermediate read", "exposed an unfinished transaction"),
     ("dirty-update", "Dirty update", "built on a write of a failed transaction"),
@@ -53,22 +53,22 @@ const TITLES: &[(&str, &str, &str)] = &[
     ("unanswered", "No response", "left requests unanswered without any fault"),
     ("unavailable", "Low availability", "completed too few requests"),
     // Maelstrom's protocol
-    ("malformed-message", PROTOCOL, "sent a malformed message"),
-    ("no-in-reply-to", PROTOCOL, "sent a response without in_reply_to"),
-    ("no-init-ok", PROTOCOL, "did not respond to init"),
-    ("no-topology-ok", PROTOCOL, "did not respond to topology"),
-    ("text-on-stdout", PROTOCOL, "wrote text to standard output"),
-    ("unfit-answer", PROTOCOL, "sent a response that does not match its request"),
-    ("unknown-dest", PROTOCOL, "sent a message to an unknown node"),
-    ("unknown-src", PROTOCOL, "sent a message with the wrong src"),
+    ("malformed-message", PROTOCOL_ERROR_TITLE, "sent a malformed message"),
+    ("no-in-reply-to", PROTOCOL_ERROR_TITLE, "sent a response without in_reply_to"),
+    ("no-init-ok", PROTOCOL_ERROR_TITLE, "did not respond to init"),
+    ("no-topology-ok", PROTOCOL_ERROR_TITLE, "did not respond to topology"),
+    ("text-on-stdout", PROTOCOL_ERROR_TITLE, "wrote text to standard output"),
+    ("unfit-answer", PROTOCOL_ERROR_TITLE, "sent a response that does not match its request"),
+    ("unknown-dest", PROTOCOL_ERROR_TITLE, "sent a message to an unknown node"),
+    ("unknown-src", PROTOCOL_ERROR_TITLE, "sent a message with the wrong src"),
     // Kafka-style logs
     ("duplicate", "Duplicate message", "stored one message at two offsets"),
     ("inconsistent-offsets", "Conflicting offsets", "stored two messages at one offset"),
-    ("int-nonmonotonic-poll", OUT_OF_ORDER, "moved a consumer backward in a log"),
-    ("int-nonmonotonic-send", OUT_OF_ORDER, "stored the messages of one producer out of order"),
+    ("int-nonmonotonic-poll", OUT_OF_ORDER_TITLE, "moved a consumer backward in a log"),
+    ("int-nonmonotonic-send", OUT_OF_ORDER_TITLE, "stored the messages of one producer out of order"),
     ("int-poll-skip", "Skipped message", "let a consumer skip a message"),
-    ("nonmonotonic-poll", OUT_OF_ORDER, "moved a consumer backward in a log"),
-    ("nonmonotonic-send", OUT_OF_ORDER, "stored the messages of one producer out of order"),
+    ("nonmonotonic-poll", OUT_OF_ORDER_TITLE, "moved a consumer backward in a log"),
+    ("nonmonotonic-send", OUT_OF_ORDER_TITLE, "stored the messages of one producer out of order"),
     ("poll-skip", "Skipped message", "let a consumer skip a message"),
     ("precommitted-read", "Uncommitted read", "delivered a message before it was committed"),
     ("unseen", "Lost message", "never delivered an acknowledged message"),
@@ -84,81 +84,89 @@ const TITLES: &[(&str, &str, &str)] = &[
 /// index, so the description adds the request and the response of each operation.
 const REGISTER_TITLES: &[(&str, &str, &str)] = &[
     ("BogusRefusal", "Wrong rejection", "rejected a write whose condition was met"),
-    ("CyclicCF", CAUSALITY, "let clients see writes in conflicting orders"),
-    ("CyclicCO", CAUSALITY, "returned a value that depends on the read itself"),
-    ("CyclicHB", CAUSALITY, MISSED_PREDECESSOR),
+    ("CyclicCF", CAUSALITY_TITLE, "let clients see writes in conflicting orders"),
+    ("CyclicCO", CAUSALITY_TITLE, "returned a value that depends on the read itself"),
+    ("CyclicHB", CAUSALITY_TITLE, MISSED_PREDECESSOR),
     ("ThinAirRead", "Unexpected value", "returned a value that no client had written"),
-    ("WriteCOInitRead", CAUSALITY, MISSED_PREDECESSOR),
-    ("WriteCORead", CAUSALITY, MISSED_PREDECESSOR),
-    ("WriteHBInitRead", CAUSALITY, MISSED_PREDECESSOR),
+    ("WriteCOInitRead", CAUSALITY_TITLE, MISSED_PREDECESSOR),
+    ("WriteCORead", CAUSALITY_TITLE, MISSED_PREDECESSOR),
+    ("WriteHBInitRead", CAUSALITY_TITLE, MISSED_PREDECESSOR),
     ("not-sequential", "Not sequentially consistent", "returned results that no order of the operations explains"),
 ];
 
 /// Maximum number of operations whose requests and responses a description lists.
 const MAX_LISTED_OPERATIONS: usize = 8;
 
-const CAUSALITY: &str = "Causality violation";
+const CAUSALITY_TITLE: &str = "Causality violation";
 const MISSED_PREDECESSOR: &str = "let a read miss a write that causally precedes it";
-const OUT_OF_ORDER: &str = "Messages out of order";
-const NO_ORDER: &str = "committed transactions that have no valid order";
-const PROTOCOL: &str = "Protocol error";
+const OUT_OF_ORDER_TITLE: &str = "Messages out of order";
+const NO_VALID_ORDER: &str = "committed transactions that have no valid order";
+const PROTOCOL_ERROR_TITLE: &str = "Protocol error";
 
 /// Returns a title such as `Lost write: redis-failover dropped an acknowledged write`.
-pub(super) fn title(story: &Story<'_>, evidence: &Evidence) -> String {
-    let system = story.case.system.name;
-    if let Some(finding) = finding(story, evidence) {
-        let title = finding.title(&context(story));
+pub(super) fn title(context: &ReportContext<'_>, evidence: &Evidence) -> String {
+    let system = context.case.system.name;
+    if let Some(finding) = typed_finding(context, evidence) {
+        let title = finding.title(&finding_context(context));
         return format!("{}: {system} {}", title.name, title.predicate);
     }
-    let anomaly = words::clipped(&evidence.anomaly);
-    match TITLES.iter().chain(REGISTER_TITLES).find(|(known, ..)| *known == anomaly) {
+    let anomaly = words::truncate(&evidence.anomaly);
+    match TITLES.iter().chain(REGISTER_TITLES).find(|(anomaly_name, ..)| *anomaly_name == anomaly) {
         // Adya's names, such as G1c, are the terms that readers search for.
         Some((_, name, predicate)) if anomaly.starts_with('G') => format!("{name} ({anomaly}): {system} {predicate}"),
         Some((_, name, predicate)) => format!("{name}: {system} {predicate}"),
-        None if anomaly.starts_with('G') => format!("Dependency cycle ({anomaly}): {system} {NO_ORDER}"),
-        None => format!("{}: {system} failed a check", words::capitalised(&anomaly.replace('-', " "))),
+        None if anomaly.starts_with('G') => format!("Dependency cycle ({anomaly}): {system} {NO_VALID_ORDER}"),
+        None => format!("{}: {system} failed a check", words::capitalize(&anomaly.replace('-', " "))),
     }
 }
 
 /// Describes a violation in complete sentences, without the final period.
-pub(super) fn description(story: &Story<'_>, evidence: &Evidence) -> String {
-    if let Some(finding) = finding(story, evidence) {
-        return finding.describe(&context(story));
+pub(super) fn description(context: &ReportContext<'_>, evidence: &Evidence) -> String {
+    if let Some(finding) = typed_finding(context, evidence) {
+        return finding.describe(&finding_context(context));
     }
     if evidence.summary.is_empty() {
-        return format!("A checker reported the anomaly `{}` without a description", words::clipped(&evidence.anomaly));
+        return format!(
+            "A checker reported the anomaly `{}` without a description",
+            words::truncate(&evidence.anomaly)
+        );
     }
-    let mut sentences = vec![words::clipped_to(&evidence.summary, MAX_SUMMARY_CHARS)];
-    if is_node_invariant(story, evidence) {
+    let mut sentences = vec![words::truncate_to(&evidence.summary, MAX_SUMMARY_CHARS)];
+    if is_node_invariant(context, evidence) {
         // The first two steps are the observations that contradict each other, with their times.
-        sentences.extend(evidence.steps.iter().take(2).map(|step| words::clipped_to(step, MAX_SUMMARY_CHARS)));
+        sentences.extend(evidence.steps.iter().take(2).map(|step| words::truncate_to(step, MAX_SUMMARY_CHARS)));
     }
-    if REGISTER_TITLES.iter().any(|(known, ..)| *known == evidence.anomaly)
+    if REGISTER_TITLES.iter().any(|(anomaly_name, ..)| *anomaly_name == evidence.anomaly)
         && evidence.operations.len() <= MAX_LISTED_OPERATIONS
     {
-        sentences.extend(evidence.operations.iter().filter_map(|&index| story.operation(index)).map(request));
+        sentences
+            .extend(evidence.operations.iter().filter_map(|&index| context.operation(index)).map(describe_operation));
     }
     sentences.iter().map(|sentence| sentence.trim_end_matches('.')).collect::<Vec<_>>().join(". ")
 }
 
 /// Returns a sentence such as `#4 at n1 (process 2) was read "k" → 1`.
-fn request(operation: &Operation<'_>) -> String {
-    let at = operation.invocation.node.as_deref().map(|node| format!(" at {node}")).unwrap_or_default();
-    let request = words::clipped(&words::asked_and_answered(operation));
-    format!("#{}{at} (process {}) was {request}", operation.index(), operation.process())
+fn describe_operation(operation: &Operation<'_>) -> String {
+    let node_suffix = operation.invocation.node.as_deref().map(|node| format!(" at {node}")).unwrap_or_default();
+    let request = words::truncate(&words::format_request_and_response(operation));
+    format!("#{}{node_suffix} (process {}) was {request}", operation.index(), operation.process())
 }
 
-fn is_node_invariant(story: &Story<'_>, evidence: &Evidence) -> bool {
+fn is_node_invariant(context: &ReportContext<'_>, evidence: &Evidence) -> bool {
     let is_invariant = |checker: &str| {
         checker == monotonic::CHECKER
-            || story.recording.contradictions.iter().any(|it| invariants::broken(it).checker == checker)
+            || context
+                .recording
+                .contradictions
+                .iter()
+                .any(|contradiction| invariants::report_violation(contradiction).checker == checker)
     };
-    story.results.evidence().any(|(checker, other)| std::ptr::eq(other, evidence) && is_invariant(checker))
+    context.results.evidence().any(|(checker, other)| std::ptr::eq(other, evidence) && is_invariant(checker))
 }
 
 /// Returns the typed form of `evidence`. The steps are not compared, because a deployment may add steps.
-pub(super) fn finding<'s>(story: &'s Story<'_>, evidence: &Evidence) -> Option<&'s Finding> {
-    story.findings().iter().find(|finding| {
+pub(super) fn typed_finding<'s>(context: &'s ReportContext<'_>, evidence: &Evidence) -> Option<&'s Finding> {
+    context.findings().iter().find(|finding| {
         let Evidence { anomaly, summary, operations, key, .. } = finding.evidence();
         (anomaly, summary, operations, key)
             == (&evidence.anomaly, &evidence.summary, &evidence.operations, &evidence.key)
@@ -166,7 +174,7 @@ pub(super) fn finding<'s>(story: &'s Story<'_>, evidence: &Evidence) -> Option<&
 }
 
 /// Returns the operations of the run and the nouns of its workload. Real programs keep the general nouns.
-fn context<'s>(story: &'s Story<'_>) -> Context<'s> {
+fn finding_context<'s>(story: &'s ReportContext<'_>) -> Context<'s> {
     let context = Context::default().with_operations(&story.operations);
     if !story.case.settings().has_known_design {
         return context;

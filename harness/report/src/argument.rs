@@ -7,30 +7,32 @@
 use netsplit_checker::{Evidence, Operation, Outcome};
 use netsplit_runtime::system::Level;
 
-use super::story::Story;
+use super::story::ReportContext;
 use super::words;
 
 /// The steps, each naming operations as `#index`.
-pub(super) fn steps(
-    story: &Story<'_>,
+pub(super) fn explanation_steps(
+    context: &ReportContext<'_>,
     checker: &str,
     evidence: &Evidence,
     operations: &[&Operation<'_>],
 ) -> Vec<String> {
-    let culprit = evidence.culprit.and_then(|index| story.operation(index));
+    let culprit = evidence.culprit.and_then(|index| context.operation(index));
     let add = operations.iter().find(|operation| operation.f() == "add");
     match culprit {
         Some(read) if checker == "set-full" && read.f() == "read" => match add {
-            Some(add) if matches!(add.outcome(), Outcome::Ok(_)) => missing(story, add, read),
+            Some(add) if matches!(add.outcome(), Outcome::Ok(_)) => explain_missing_element(context, add, read),
             _ => evidence.steps.clone(),
         },
-        Some(culprit) if checker == "linearizable" && operations.len() > 1 => forced(evidence, operations, culprit),
+        Some(culprit) if checker == "linearizable" && operations.len() > 1 => {
+            explain_linearizability_violation(evidence, operations, culprit)
+        }
         Some(culprit) if !evidence.legal.is_empty() => {
             let mut steps: Vec<String> = evidence.steps.iter().take(MAX_STEPS).cloned().collect();
             if evidence.steps.len() > MAX_STEPS {
                 steps.push(format!("Omitted: {}.", words::count(evidence.steps.len() - MAX_STEPS, "similar step")));
             }
-            steps.push(conclusion(evidence, culprit));
+            steps.push(format_conclusion(evidence, culprit));
             steps
         }
         _ => evidence.steps.clone(),
@@ -41,101 +43,119 @@ pub(super) fn steps(
 const MAX_STEPS: usize = 8;
 
 /// An acknowledged element that a later read does not show.
-fn missing(story: &Story<'_>, add: &Operation<'_>, read: &Operation<'_>) -> Vec<String> {
-    let acknowledged = add.completion.map_or(add.invocation.time, |event| event.time);
-    let (element, began) = (words::clipped(&add.invocation.value.to_string()), read.invocation.time);
-    let is_late_allowed = matches!(story.case.promised().level, Level::Eventual | Level::Causal | Level::Timeline);
-    let from = if is_late_allowed {
+fn explain_missing_element(context: &ReportContext<'_>, add: &Operation<'_>, read: &Operation<'_>) -> Vec<String> {
+    let ack_time = add.completion.map_or(add.invocation.time, |event| event.time);
+    let (element, read_start) = (words::truncate(&add.invocation.value.to_string()), read.invocation.time);
+    let allows_stale_reads =
+        matches!(context.case.applicable_claim().level, Level::Eventual | Level::Causal | Level::Timeline);
+    let from = if allows_stale_reads {
         "starts after the cluster has settled".to_owned()
     } else {
-        format!("starts after {}", words::at(acknowledged))
+        format!("starts after {}", words::format_timestamp(ack_time))
     };
-    let mut steps = vec![happened(add), format!("Therefore every read that {from} must include {element}.")];
-    let between: Vec<_> = story
+    let mut steps = vec![describe_operation(add), format!("Therefore every read that {from} must include {element}.")];
+    let overlapping_faults: Vec<_> = context
         .faults()
-        .filter(|fault| fault.effective && fault.from < began && fault.to > add.invocation.time)
+        .filter(|fault| fault.effective && fault.from < read_start && fault.to > add.invocation.time)
         .collect();
-    let since = between.iter().rev().find(|fault| fault.from >= acknowledged).or(between.last());
-    if let Some(fault) = since {
-        let more = match between.len() - 1 {
+    let relevant_fault =
+        overlapping_faults.iter().rev().find(|fault| fault.from >= ack_time).or(overlapping_faults.last());
+    if let Some(fault) = relevant_fault {
+        let other_faults = match overlapping_faults.len() - 1 {
             0 => String::new(),
-            more => format!(" ({} also active)", words::count(more, "other fault")),
+            other_faults => format!(" ({} also active)", words::count(other_faults, "other fault")),
         };
-        let (from, to) = (words::at(fault.from), words::at(fault.to));
-        steps.push(format!("A fault was active from {from} to {to}: {}{more}.", words::clipped(&fault.name)));
+        let (from, to) = (words::format_timestamp(fault.from), words::format_timestamp(fault.to));
+        steps.push(format!("A fault was active from {from} to {to}: {}{other_faults}.", words::truncate(&fault.name)));
     }
-    steps.push(happened(read));
+    steps.push(describe_operation(read));
     steps.push(format!(
         "Read #{} started {} #{} was acknowledged, but its result does not include {element}.",
         read.index(),
-        words::after(began.saturating_sub(acknowledged)),
+        words::format_delay(read_start.saturating_sub(ack_time)),
         add.index()
     ));
     steps
 }
 
 /// What each operation has to come after, and what is then left for the culprit.
-fn forced(evidence: &Evidence, operations: &[&Operation<'_>], culprit: &Operation<'_>) -> Vec<String> {
-    let mut steps: Vec<String> =
-        operations.iter().map(|operation| format!("{}{}", happened(operation), after(operation, operations))).collect();
-    steps.push(conclusion(evidence, culprit));
+fn explain_linearizability_violation(
+    evidence: &Evidence,
+    operations: &[&Operation<'_>],
+    culprit: &Operation<'_>,
+) -> Vec<String> {
+    let mut steps: Vec<String> = operations
+        .iter()
+        .map(|operation| format!("{}{}", describe_operation(operation), describe_predecessors(operation, operations)))
+        .collect();
+    steps.push(format_conclusion(evidence, culprit));
     steps
 }
 
 /// `#2: at 0.120 s, process 4 asked n1: write "k2" "x"; the answer, at 0.125 s, was: done.`
-fn happened(operation: &Operation<'_>) -> String {
-    let asked = words::clipped(&words::asked(operation));
+fn describe_operation(operation: &Operation<'_>) -> String {
+    let request = words::truncate(&words::format_request(operation));
     let node = operation.invocation.node.as_deref().unwrap_or("the system");
-    let began = words::at(operation.invocation.time);
-    let ended = match (operation.outcome(), operation.completion) {
+    let start_time = words::format_timestamp(operation.invocation.time);
+    let outcome_text = match (operation.outcome(), operation.completion) {
         (Outcome::Ok(_), Some(event)) => {
-            let answer = words::answer(operation).map_or_else(|| "ok".to_owned(), |answer| words::clipped(&answer));
-            format!("The response at {} was {answer}.", words::at(event.time))
+            let response = words::format_response(operation)
+                .map_or_else(|| "ok".to_owned(), |response| words::truncate(&response));
+            format!("The response at {} was {response}.", words::format_timestamp(event.time))
         }
-        (Outcome::Fail, Some(event)) => format!("It failed at {} and had no effect.", words::at(event.time)),
+        (Outcome::Fail, Some(event)) => {
+            format!("It failed at {} and had no effect.", words::format_timestamp(event.time))
+        }
         _ => "Its outcome is unknown, so it may take effect at any later time, or never.".to_owned(),
     };
-    format!("#{}: At {began}, process {} sent {asked} to {node}. {ended}", operation.index(), operation.process())
+    format!(
+        "#{}: At {start_time}, process {} sent {request} to {node}. {outcome_text}",
+        operation.index(),
+        operation.process()
+    )
 }
 
 /// Which of the others it must come after, leaving out those that others of these already come after.
-fn after(operation: &Operation<'_>, operations: &[&Operation<'_>]) -> String {
-    let precedes =
-        |a: &Operation<'_>, b: &Operation<'_>| a.completed_at.is_some_and(|end| end < b.invoked_at) && is_ended(a);
-    let before: Vec<&&Operation<'_>> = operations.iter().filter(|other| precedes(other, operation)).collect();
-    let last: Vec<String> = before
+fn describe_predecessors(operation: &Operation<'_>, operations: &[&Operation<'_>]) -> String {
+    let precedes = |a: &Operation<'_>, b: &Operation<'_>| {
+        a.completed_at.is_some_and(|end| end < b.invoked_at) && has_known_outcome(a)
+    };
+    let predecessors: Vec<&&Operation<'_>> = operations.iter().filter(|other| precedes(other, operation)).collect();
+    let direct_predecessors: Vec<String> = predecessors
         .iter()
-        .filter(|earlier| !before.iter().any(|later| precedes(earlier, later)))
+        .filter(|earlier| !predecessors.iter().any(|later| precedes(earlier, later)))
         .map(|other| format!("#{}", other.index()))
         .collect();
-    match last.as_slice() {
+    match direct_predecessors.as_slice() {
         [] => String::new(),
-        [one] => format!(" It started after {one} completed, so it must take effect after {one}."),
-        several => {
-            let several = words::listed(several);
-            format!(" It started after {several} completed, so it must take effect after them.")
+        [predecessor] => {
+            format!(" It started after {predecessor} completed, so it must take effect after {predecessor}.")
+        }
+        predecessor_names => {
+            let predecessor_names = words::format_list(predecessor_names);
+            format!(" It started after {predecessor_names} completed, so it must take effect after them.")
         }
     }
 }
 
 /// Whether its completion bounds the time of its effect.
-fn is_ended(operation: &Operation<'_>) -> bool {
+fn has_known_outcome(operation: &Operation<'_>) -> bool {
     !matches!(operation.outcome(), Outcome::Info)
 }
 
-fn conclusion(evidence: &Evidence, culprit: &Operation<'_>) -> String {
+fn format_conclusion(evidence: &Evidence, culprit: &Operation<'_>) -> String {
     let index = culprit.index();
-    let legal: Vec<String> = evidence.legal.iter().take(8).map(|value| words::clipped(value)).collect();
-    match (legal.is_empty(), words::answer(culprit)) {
-        (false, Some(answer)) if culprit.f() == "read" => format!(
+    let legal_values: Vec<String> = evidence.legal.iter().take(8).map(|value| words::truncate(value)).collect();
+    match (legal_values.is_empty(), words::format_response(culprit)) {
+        (false, Some(response)) if culprit.f() == "read" => format!(
             "The other operations allow only this result for #{index}: {}. Its actual result was {}, so no \
              valid order exists.",
-            legal.join(" or "),
-            words::clipped(&answer)
+            legal_values.join(" or "),
+            words::truncate(&response)
         ),
         _ => format!(
             "No valid order of these operations explains #{index} ({}).",
-            words::clipped(&words::asked_and_answered(culprit))
+            words::truncate(&words::format_request_and_response(culprit))
         ),
     }
 }

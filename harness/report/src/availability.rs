@@ -7,24 +7,24 @@ use std::time::Duration;
 use maud::{Markup, html};
 use netsplit_checker::Operation;
 
-use super::axis::{Axis, LEFT, LINE, RIGHT};
+use super::axis::{Axis, LINE_HEIGHT, PLOT_LEFT, PLOT_RIGHT};
 use super::document::Block;
-use super::rates::{Buckets, CLASSES, outcomes, whole_run};
-use super::story::Story;
+use super::rates::{Buckets, OUTCOME_CLASSES, count_outcomes, render_run_chart};
+use super::story::ReportContext;
 use super::table::captioned::CaptionedTable;
 use super::words;
-use crate::judge::attempted;
+use crate::judge::total_operations;
 
 /// More nodes than these are not drawn; the table has more.
-const MOST_NODES: usize = 16;
-const MOST_ROWS: usize = 120;
+const MAX_NODES: usize = 16;
+const MAX_ROWS: usize = 120;
 /// The height of a node's lane, and of the bars in it.
-const LANE: u64 = 26;
-const BAR: u64 = 20;
+const LANE_HEIGHT: u64 = 26;
+const BAR_HEIGHT: u64 = 20;
 
 /// The figure and its numbers; nothing for a history that names no nodes.
-pub(super) fn blocks(story: &Story<'_>) -> Vec<Block> {
-    let nodes = &story.results.stats.per_node;
+pub(super) fn blocks(context: &ReportContext<'_>) -> Vec<Block> {
+    let nodes = &context.results.stats.per_node;
     if nodes.is_empty() {
         return Vec::new();
     }
@@ -32,53 +32,54 @@ pub(super) fn blocks(story: &Story<'_>) -> Vec<Block> {
         "Each row shows the outcomes of the requests to one node: green is ok, gray is fail and amber is info. \
          A gap means that the node received no requests."
             .to_owned();
-    if nodes.len() > MOST_NODES {
-        let _infallible = write!(caption, " The chart shows the first {MOST_NODES} of {} nodes.", nodes.len());
+    if nodes.len() > MAX_NODES {
+        let _infallible = write!(caption, " The chart shows the first {MAX_NODES} of {} nodes.", nodes.len());
     }
-    let mut blocks = vec![Block::Figure(drawn(story), caption)];
-    let table = table(story);
+    let mut blocks = vec![Block::Figure(render_chart(context), caption)];
+    let table = table(context);
     if !table.is_empty() {
-        blocks.push(Block::More("Availability during each fault as a table".to_owned(), vec![Block::Table(table)]));
+        blocks.push(Block::Details("Availability during each fault as a table".to_owned(), vec![Block::Table(table)]));
     }
-    vec![Block::Part("Availability of each node".to_owned(), blocks)]
+    vec![Block::Subsection("Availability of each node".to_owned(), blocks)]
 }
 
-fn table(story: &Story<'_>) -> CaptionedTable {
-    let head = ["fault and node", "requests", "ok", "fail", "info", "success rate"];
-    let mut table = CaptionedTable::numbers("Requests during each fault, by node", &head);
+fn table(story: &ReportContext<'_>) -> CaptionedTable {
+    let headings = ["fault and node", "requests", "ok", "fail", "info", "success rate"];
+    let mut table = CaptionedTable::new_numeric("Requests during each fault, by node", &headings);
     for (window, fault) in story.results.stats.windows.iter().zip(story.faults()) {
         for (node, summary) in &window.per_node {
-            let counts = [attempted(summary), summary.ok, summary.fail, summary.info];
-            let name = format!("{} {}: {node}", words::at(fault.from), words::clipped_to(&fault.name, 60));
+            let counts = [total_operations(summary), summary.ok, summary.fail, summary.info];
+            let name =
+                format!("{} {}: {node}", words::format_timestamp(fault.from), words::truncate_to(&fault.name, 60));
             let cells = std::iter::once(name).chain(counts.iter().map(u64::to_string));
-            table.row(cells.chain([words::share(summary.availability_permille)]));
+            table.add_row(cells.chain([words::format_percent(summary.availability_permille)]));
         }
     }
-    table.at_most(MOST_ROWS)
+    table.truncated(MAX_ROWS)
 }
 
-fn drawn(story: &Story<'_>) -> Markup {
+fn render_chart(story: &ReportContext<'_>) -> Markup {
     let axis = Axis::new(Duration::ZERO, story.end);
-    let top = 8 + axis.band_lines(story) * LINE;
-    let nodes: Vec<&str> = story.results.stats.per_node.keys().take(MOST_NODES).map(String::as_str).collect();
-    let bottom = top + LANE * nodes.len() as u64;
-    let buckets = Buckets::of(story);
-    let paths = paths(&axis, &buckets, &nodes, top);
+    let top = 8 + axis.label_line_count(story) * LINE_HEIGHT;
+    let nodes: Vec<&str> = story.results.stats.per_node.keys().take(MAX_NODES).map(String::as_str).collect();
+    let bottom = top + LANE_HEIGHT * nodes.len() as u64;
+    let buckets = Buckets::new(story);
+    let paths = bar_paths(&axis, &buckets, &nodes, top);
     let plot = html! {
-        @for (at, node) in nodes.iter().enumerate() {
-            @let y = top + LANE * (at as u64 + 1);
-            text.lanelabel x="4" y=(y - 8) { (words::clipped_to(node, 12)) }
-            line.lane x1=(LEFT) y1=(y) x2=(RIGHT) y2=(y) {}
+        @for (index, node) in nodes.iter().enumerate() {
+            @let y = top + LANE_HEIGHT * (index as u64 + 1);
+            text.lanelabel x="4" y=(y - 8) { (words::truncate_to(node, 12)) }
+            line.lane x1=(PLOT_LEFT) y1=(y) x2=(PLOT_RIGHT) y2=(y) {}
         }
-        @for (class, path) in CLASSES.iter().zip(&paths) { path class=(format!("bar {class}")) d=(path) {} }
+        @for (class, path) in OUTCOME_CLASSES.iter().zip(&paths) { path class=(format!("bar {class}")) d=(path) {} }
     };
-    whole_run(story, &axis, bottom, "availability", "Availability of each node over time", &plot)
+    render_run_chart(story, &axis, bottom, "availability", "Availability of each node over time", &plot)
 }
 
 /// The bars of each class as one path: of each stretch of time and node, ok at the bottom, then fail, then info.
-fn paths(axis: &Axis, buckets: &Buckets<'_, '_>, nodes: &[&str], top: u64) -> [String; 3] {
+fn bar_paths(axis: &Axis, buckets: &Buckets<'_, '_>, nodes: &[&str], top: u64) -> [String; 3] {
     let mut paths = [const { String::new() }; 3];
-    for (from, operations) in buckets.each() {
+    for (from, operations) in buckets.iter() {
         let mut by_node: BTreeMap<&str, Vec<&&Operation<'_>>> = BTreeMap::new();
         for operation in operations {
             let node = operation.invocation.node.as_deref();
@@ -86,17 +87,20 @@ fn paths(axis: &Axis, buckets: &Buckets<'_, '_>, nodes: &[&str], top: u64) -> [S
         }
         let (x, end) = (axis.x(from), axis.x(from + buckets.width));
         let width = end.saturating_sub(x + 1).max(1);
-        for (at, node) in nodes.iter().enumerate() {
-            let Some(asked) = by_node.get(node) else { continue };
-            let floor = top + LANE * (at as u64 + 1);
-            let counts = outcomes(asked.iter().copied());
-            let mut below = 0;
+        for (index, node) in nodes.iter().enumerate() {
+            let Some(requests) = by_node.get(node) else { continue };
+            let baseline = top + LANE_HEIGHT * (index as u64 + 1);
+            let counts = count_outcomes(requests.iter().copied());
+            let mut count_below = 0;
             for (path, count) in paths.iter_mut().zip(counts) {
-                let (low, high) = (BAR * below / asked.len() as u64, BAR * (below + count) / asked.len() as u64);
+                let (low, high) = (
+                    BAR_HEIGHT * count_below / requests.len() as u64,
+                    BAR_HEIGHT * (count_below + count) / requests.len() as u64,
+                );
                 if high > low {
-                    let _infallible = write!(path, "M{x} {}h{width}v-{}h-{width}z", floor - low, high - low);
+                    let _infallible = write!(path, "M{x} {}h{width}v-{}h-{width}z", baseline - low, high - low);
                 }
-                below += count;
+                count_below += count;
             }
         }
     }

@@ -7,25 +7,25 @@ use std::time::Duration;
 
 use maud::{Markup, html};
 
-use super::story::Story;
+use super::story::ReportContext;
 use super::words;
 
 /// The width of a figure, in the units of its view box.
 pub(super) const WIDTH: u64 = 1000;
 /// Where the plot begins; lane labels stand left of it.
-pub(super) const LEFT: u64 = 96;
+pub(super) const PLOT_LEFT: u64 = 96;
 /// Where it ends.
-pub(super) const RIGHT: u64 = WIDTH - 14;
+pub(super) const PLOT_RIGHT: u64 = WIDTH - 14;
 /// The height of a line of text.
-pub(super) const LINE: u64 = 15;
+pub(super) const LINE_HEIGHT: u64 = 15;
 /// The width of a break.
-const BREAK: u64 = 52;
+const BREAK_WIDTH: u64 = 52;
 /// More pieces than this would be too narrow to read.
-const MOST_PIECES: usize = 6;
+const MAX_SEGMENTS: usize = 6;
 
 /// A stretch of time on a stretch of the width.
 #[derive(Clone, Copy, Debug)]
-struct Piece {
+struct Segment {
     from: Duration,
     to: Duration,
     left: u64,
@@ -34,106 +34,120 @@ struct Piece {
 
 /// Time on the width of a figure.
 pub(super) struct Axis {
-    pieces: Vec<Piece>,
+    segments: Vec<Segment>,
 }
 
 impl Axis {
     /// An unbroken axis of at least a millisecond.
     pub(super) fn new(from: Duration, to: Duration) -> Axis {
-        Axis { pieces: vec![Piece { from, to: to.max(from + Duration::from_millis(1)), left: LEFT, right: RIGHT }] }
+        Axis {
+            segments: vec![Segment {
+                from,
+                to: to.max(from + Duration::from_millis(1)),
+                left: PLOT_LEFT,
+                right: PLOT_RIGHT,
+            }],
+        }
     }
 
     /// An axis of these stretches of time with a little around each, broken between those that are far apart.
-    pub(super) fn around(mut spans: Vec<(Duration, Duration)>) -> Axis {
+    pub(super) fn covering(mut spans: Vec<(Duration, Duration)>) -> Axis {
         spans.sort();
         let total: Duration = spans.iter().map(|(from, to)| to.saturating_sub(*from)).sum();
-        let around = (total / 10).max(Duration::from_millis(15));
-        let far = (total / 2).max(Duration::from_millis(100)) + 2 * around;
+        let padding = (total / 10).max(Duration::from_millis(15));
+        let max_gap = (total / 2).max(Duration::from_millis(100)) + 2 * padding;
         let mut merged: Vec<(Duration, Duration)> = Vec::new();
         for (from, to) in spans {
-            let is_full = merged.len() == MOST_PIECES;
+            let is_full = merged.len() == MAX_SEGMENTS;
             match merged.last_mut() {
-                Some(last) if is_full || from <= last.1 + far => last.1 = last.1.max(to),
+                Some(last) if is_full || from <= last.1 + max_gap => last.1 = last.1.max(to),
                 _ => merged.push((from, to)),
             }
         }
-        let padded = merged.into_iter().map(|(from, to)| (from.saturating_sub(around), to + around));
-        Axis::of(&padded.collect::<Vec<_>>())
+        let padded_spans = merged.into_iter().map(|(from, to)| (from.saturating_sub(padding), to + padding));
+        Axis::from_spans(&padded_spans.collect::<Vec<_>>())
     }
 
     /// The width of a piece grows with the square root of its time: a short one beside a long one stays legible.
-    fn of(spans: &[(Duration, Duration)]) -> Axis {
+    fn from_spans(spans: &[(Duration, Duration)]) -> Axis {
         let weight = |(from, to): &(Duration, Duration)| (to.saturating_sub(*from)).as_micros().isqrt().max(1);
-        let all: u128 = spans.iter().map(weight).sum::<u128>().max(1);
-        let breaks = BREAK * (spans.len() as u64).saturating_sub(1);
-        let room = u128::from(RIGHT - LEFT - breaks);
-        let mut left = LEFT;
-        let pieces = spans.iter().map(|span| {
-            let width = u64::try_from(room * weight(span) / all).expect("a piece is narrower than the figure").max(8);
-            let piece = Piece { from: span.0, to: span.1, left, right: (left + width).min(RIGHT) };
-            left = (piece.right + BREAK).min(RIGHT - 8);
-            piece
+        let total_weight: u128 = spans.iter().map(weight).sum::<u128>().max(1);
+        let total_break_width = BREAK_WIDTH * (spans.len() as u64).saturating_sub(1);
+        let available_width = u128::from(PLOT_RIGHT - PLOT_LEFT - total_break_width);
+        let mut left = PLOT_LEFT;
+        let segments = spans.iter().map(|span| {
+            let width = u64::try_from(available_width * weight(span) / total_weight)
+                .expect("a piece is narrower than the figure")
+                .max(8);
+            let segment = Segment { from: span.0, to: span.1, left, right: (left + width).min(PLOT_RIGHT) };
+            left = (segment.right + BREAK_WIDTH).min(PLOT_RIGHT - 8);
+            segment
         });
-        let pieces: Vec<Piece> = pieces.collect();
-        if pieces.is_empty() { Axis::new(Duration::ZERO, Duration::ZERO) } else { Axis { pieces } }
+        let segments: Vec<Segment> = segments.collect();
+        if segments.is_empty() { Axis::new(Duration::ZERO, Duration::ZERO) } else { Axis { segments } }
     }
 
     /// Where a time stands; in a break in its middle, beyond an end at that end.
     pub(super) fn x(&self, time: Duration) -> u64 {
-        for (at, piece) in self.pieces.iter().enumerate() {
-            if time < piece.from {
-                return if at == 0 { piece.left } else { piece.left - BREAK / 2 };
+        for (index, segment) in self.segments.iter().enumerate() {
+            if time < segment.from {
+                return if index == 0 { segment.left } else { segment.left - BREAK_WIDTH / 2 };
             }
-            if time <= piece.to {
-                return piece.x(time);
+            if time <= segment.to {
+                return segment.x(time);
             }
         }
-        self.pieces.last().expect("an axis has a piece").right
+        self.segments.last().expect("an axis has a piece").right
     }
 
     /// Whether any of `from..=to` is on one of its pieces.
-    pub(super) fn shows(&self, from: Duration, to: Duration) -> bool {
-        self.pieces.iter().any(|piece| from <= piece.to && to >= piece.from)
+    pub(super) fn overlaps(&self, from: Duration, to: Duration) -> bool {
+        self.segments.iter().any(|segment| from <= segment.to && to >= segment.from)
     }
 
     /// `From 1.000 s to 2.000 s`, or the pieces one by one.
     pub(super) fn describe(&self) -> String {
-        let pieces: Vec<String> =
-            self.pieces.iter().map(|piece| format!("{} to {}", words::at(piece.from), words::at(piece.to))).collect();
-        let note = if pieces.len() > 1 { ", each interval on its own scale" } else { "" };
-        format!("From {}{note}.", words::listed(&pieces))
+        let intervals: Vec<String> = self
+            .segments
+            .iter()
+            .map(|segment| {
+                format!("{} to {}", words::format_timestamp(segment.from), words::format_timestamp(segment.to))
+            })
+            .collect();
+        let note = if intervals.len() > 1 { ", each interval on its own scale" } else { "" };
+        format!("From {}{note}.", words::format_list(&intervals))
     }
 
     /// Grid lines from `top` to `bottom` with the time below each, and the breaks with how long each leaves out.
     pub(super) fn ticks(&self, top: u64, bottom: u64) -> Markup {
         html! {
-            @for piece in &self.pieces { (piece.ticks(top, bottom)) }
-            @for two in self.pieces.windows(2) {
-                rect.break x=(two[0].right + 4) y=(top) width=(BREAK - 8) height=(bottom - top) {}
-                text.tick x=(two[0].right + BREAK / 2) y=(bottom + LINE) text-anchor="middle" {
-                    "⋯" (words::about(two[1].from.saturating_sub(two[0].to))) "⋯"
+            @for segment in &self.segments { (segment.ticks(top, bottom)) }
+            @for pair in self.segments.windows(2) {
+                rect.break x=(pair[0].right + 4) y=(top) width=(BREAK_WIDTH - 8) height=(bottom - top) {}
+                text.tick x=(pair[0].right + BREAK_WIDTH / 2) y=(bottom + LINE_HEIGHT) text-anchor="middle" {
+                    "⋯" (words::format_duration(pair[1].from.saturating_sub(pair[0].to))) "⋯"
                 }
             }
         }
     }
 
     /// How many lines the labels of the faults on this axis need.
-    pub(super) fn band_lines(&self, story: &Story<'_>) -> u64 {
-        self.bands_with_levels(story).iter().map(|band| band.level + 1).max().unwrap_or(0).min(MOST_LEVELS)
+    pub(super) fn label_line_count(&self, story: &ReportContext<'_>) -> u64 {
+        self.layout_bands(story).iter().map(|band| band.level + 1).max().unwrap_or(0).min(MAX_LABEL_LINES)
     }
 
     /// The faults as bands from `top` to `bottom`, each with its label in the lines at the top.
-    pub(super) fn bands(&self, story: &Story<'_>, top: u64, bottom: u64) -> Markup {
-        let bands = self.bands_with_levels(story);
+    pub(super) fn bands(&self, story: &ReportContext<'_>, top: u64, bottom: u64) -> Markup {
+        let bands = self.layout_bands(story);
         html! {
-            @for (from, to) in self.unnamed(story) { rect.band x=(from) y=(top) width=((to - from).max(2)) height=(bottom - top) {} }
+            @for (from, to) in self.unlabeled_ranges(story) { rect.band x=(from) y=(top) width=((to - from).max(2)) height=(bottom - top) {} }
             @for band in &bands {
                 @let class = if band.effective { "band" } else { "band missed" };
                 g {
                     title { (band.description) }
                     rect class=(class) x=(band.x) y=(top) width=(band.width) height=(bottom - top) {}
-                    @if band.level < MOST_LEVELS {
-                        text.bandlabel x=(band.label_x) y=(top + band.level * LINE + 11) { (band.label) }
+                    @if band.level < MAX_LABEL_LINES {
+                        text.bandlabel x=(band.label_x) y=(top + band.level * LINE_HEIGHT + 11) { (band.label) }
                     }
                 }
             }
@@ -141,10 +155,12 @@ impl Axis {
     }
 
     /// Where faults are shaded that have no room for a name: stretches that overlap are one.
-    fn unnamed(&self, story: &Story<'_>) -> Vec<(u64, u64)> {
-        let shown = story.faults().filter(|fault| self.shows(fault.from, fault.to)).skip(MOST_BANDS);
-        let mut spans: Vec<(u64, u64)> =
-            shown.filter(|fault| fault.effective).map(|fault| (self.x(fault.from), self.x(fault.to))).collect();
+    fn unlabeled_ranges(&self, story: &ReportContext<'_>) -> Vec<(u64, u64)> {
+        let visible_faults = story.faults().filter(|fault| self.overlaps(fault.from, fault.to)).skip(MAX_LABELED_BANDS);
+        let mut spans: Vec<(u64, u64)> = visible_faults
+            .filter(|fault| fault.effective)
+            .map(|fault| (self.x(fault.from), self.x(fault.to)))
+            .collect();
         spans.sort_unstable();
         let mut merged: Vec<(u64, u64)> = Vec::new();
         for (from, to) in spans {
@@ -156,17 +172,21 @@ impl Axis {
         merged
     }
 
-    fn bands_with_levels(&self, story: &Story<'_>) -> Vec<Band> {
-        let mut levels = Levels::default();
-        let shown = story.faults().filter(|fault| self.shows(fault.from, fault.to));
-        let bands = shown.take(MOST_BANDS).map(|fault| {
-            let hit = if fault.effective { "" } else { " · no effect" };
-            let label = format!("{}{hit}", words::clipped_to(&fault.name, 48));
+    fn layout_bands(&self, story: &ReportContext<'_>) -> Vec<Band> {
+        let mut levels = LabelLayout::default();
+        let visible_faults = story.faults().filter(|fault| self.overlaps(fault.from, fault.to));
+        let bands = visible_faults.take(MAX_LABELED_BANDS).map(|fault| {
+            let suffix = if fault.effective { "" } else { " · no effect" };
+            let label = format!("{}{suffix}", words::truncate_to(&fault.name, 48));
             let x = self.x(fault.from);
-            let label_x = (x + 3).min(RIGHT.saturating_sub(text_width(&label))).max(LEFT);
+            let label_x = (x + 3).min(PLOT_RIGHT.saturating_sub(text_width(&label))).max(PLOT_LEFT);
             let level = levels.place(label_x, label_x + text_width(&label));
-            let description =
-                format!("{} – {}: {}{hit}", words::at(fault.from), words::at(fault.to), words::clipped(&fault.name));
+            let description = format!(
+                "{} – {}: {}{suffix}",
+                words::format_timestamp(fault.from),
+                words::format_timestamp(fault.to),
+                words::truncate(&fault.name)
+            );
             let width = (self.x(fault.to) - x).max(2);
             Band { x, width, label, label_x, description, level, effective: fault.effective }
         });
@@ -174,16 +194,16 @@ impl Axis {
     }
 }
 
-impl Piece {
+impl Segment {
     fn x(&self, time: Duration) -> u64 {
-        let since = time.clamp(self.from, self.to).saturating_sub(self.from).as_nanos();
-        let span = self.to.saturating_sub(self.from).as_nanos().max(1);
+        let offset_ns = time.clamp(self.from, self.to).saturating_sub(self.from).as_nanos();
+        let span_ns = self.to.saturating_sub(self.from).as_nanos().max(1);
         let width = u128::from(self.right - self.left);
-        self.left + u64::try_from(since * width / span).expect("a point of the axis is within the width")
+        self.left + u64::try_from(offset_ns * width / span_ns).expect("a point of the axis is within the width")
     }
 
     fn ticks(&self, top: u64, bottom: u64) -> Markup {
-        let step = self.step();
+        let step = self.tick_interval_micros();
         let first = self.from.as_micros().div_ceil(step) * step;
         let times = (0..).map(|n| first + n * step).take_while(|&micros| micros <= self.to.as_micros());
         html! {
@@ -191,19 +211,19 @@ impl Piece {
                 @let time = Duration::from_micros(u64::try_from(micros).expect("a run is shorter than 500,000 years"));
                 @let x = self.x(time);
                 line.grid x1=(x) y1=(top) x2=(x) y2=(bottom) {}
-                text.tick x=(x) y=(bottom + LINE) text-anchor="middle" { (tick(time, step)) }
+                text.tick x=(x) y=(bottom + LINE_HEIGHT) text-anchor="middle" { (format_tick(time, step)) }
             }
         }
     }
 
     /// The least round step, in microseconds, that leaves room for its labels.
-    fn step(&self) -> u128 {
+    fn tick_interval_micros(&self) -> u128 {
         let span = self.to.saturating_sub(self.from).as_micros();
-        let most = u128::from((self.right - self.left) / 75).max(1);
+        let max_ticks = u128::from((self.right - self.left) / 75).max(1);
         let mut decade = 1;
         loop {
             for step in [decade, 2 * decade, 5 * decade] {
-                if span / step <= most {
+                if span / step <= max_ticks {
                     return step;
                 }
             }
@@ -222,31 +242,31 @@ struct Band {
     effective: bool,
 }
 
-const MOST_LEVELS: u64 = 6;
+const MAX_LABEL_LINES: u64 = 6;
 /// So many faults are named; the others are shaded.
-const MOST_BANDS: usize = 60;
+const MAX_LABELED_BANDS: usize = 60;
 
 /// Lines of text, in which labels are placed so that none hides another.
 #[derive(Default)]
-pub(super) struct Levels {
-    taken: Vec<Vec<(u64, u64)>>,
+pub(super) struct LabelLayout {
+    occupied_ranges: Vec<Vec<(u64, u64)>>,
 }
 
-impl Levels {
+impl LabelLayout {
     /// The first line that is free from `from` to `to`, which is then taken.
     pub(super) fn place(&mut self, from: u64, to: u64) -> u64 {
-        let apart = |line: &Vec<(u64, u64)>| line.iter().all(|&(left, right)| right + 6 <= from || to + 6 <= left);
-        let free = self.taken.iter().position(apart).unwrap_or(self.taken.len());
-        match self.taken.get_mut(free) {
+        let has_room = |line: &Vec<(u64, u64)>| line.iter().all(|&(left, right)| right + 6 <= from || to + 6 <= left);
+        let line_index = self.occupied_ranges.iter().position(has_room).unwrap_or(self.occupied_ranges.len());
+        match self.occupied_ranges.get_mut(line_index) {
             Some(line) => line.push((from, to)),
-            None => self.taken.push(vec![(from, to)]),
+            None => self.occupied_ranges.push(vec![(from, to)]),
         }
-        free as u64
+        line_index as u64
     }
 
     /// How many lines are used.
-    pub(super) fn used(&self) -> u64 {
-        self.taken.len() as u64
+    pub(super) fn line_count(&self) -> u64 {
+        self.occupied_ranges.len() as u64
     }
 }
 
@@ -255,12 +275,12 @@ pub(super) fn text_width(text: &str) -> u64 {
     text.chars().count() as u64 * 15 / 2
 }
 
-fn tick(time: Duration, step_micros: u128) -> String {
+fn format_tick(time: Duration, step_micros: u128) -> String {
     match step_micros {
         1_000_000.. => format!("{} s", time.as_secs()),
         100_000.. => format!("{}.{} s", time.as_secs(), time.subsec_millis() / 100),
         10_000.. => format!("{}.{:02} s", time.as_secs(), time.subsec_millis() / 10),
-        _ => words::at(time),
+        _ => words::format_timestamp(time),
     }
 }
 
@@ -273,21 +293,22 @@ mod tests {
     }
 
     #[test]
-    fn is_broken_where_nothing_happens_for_long_and_keeps_the_order_of_times() {
-        let axis = Axis::around(vec![(ms(30_000), ms(30_050)), (ms(100), ms(160)), (ms(200), ms(230))]);
-        assert_eq!(axis.pieces.len(), 2);
-        let xs: Vec<u64> = [0, 100, 160, 230, 15_000, 30_000, 30_050, 60_000].map(|at| axis.x(ms(at))).to_vec();
+    fn breaks_at_long_gaps_and_preserves_time_order() {
+        let axis = Axis::covering(vec![(ms(30_000), ms(30_050)), (ms(100), ms(160)), (ms(200), ms(230))]);
+        assert_eq!(axis.segments.len(), 2);
+        let xs: Vec<u64> =
+            [0, 100, 160, 230, 15_000, 30_000, 30_050, 60_000].map(|time_ms| axis.x(ms(time_ms))).to_vec();
         assert!(xs.is_sorted(), "{xs:?}");
-        assert!(xs.iter().all(|x| (LEFT..=RIGHT).contains(x)), "{xs:?}");
-        assert!(axis.shows(ms(150), ms(150)) && !axis.shows(ms(10_000), ms(20_000)));
+        assert!(xs.iter().all(|x| (PLOT_LEFT..=PLOT_RIGHT).contains(x)), "{xs:?}");
+        assert!(axis.overlaps(ms(150), ms(150)) && !axis.overlaps(ms(10_000), ms(20_000)));
     }
 
     #[test]
-    fn a_short_stretch_beside_a_long_one_stays_legible() {
-        let axis = Axis::around(vec![(ms(0), ms(20)), (ms(200_000), ms(260_000))]);
-        assert!(axis.pieces.iter().all(|piece| piece.right - piece.left >= 8), "{:?}", axis.pieces);
-        let many = (0..40).map(|n| (ms(n * 500_000), ms(n * 500_000 + 9))).collect();
-        let axis = Axis::around(many);
-        assert!(axis.pieces.len() <= MOST_PIECES && axis.x(ms(39 * 500_000)) <= RIGHT);
+    fn a_short_segment_stays_legible_next_to_a_long_segment() {
+        let axis = Axis::covering(vec![(ms(0), ms(20)), (ms(200_000), ms(260_000))]);
+        assert!(axis.segments.iter().all(|segment| segment.right - segment.left >= 8), "{:?}", axis.segments);
+        let spans = (0..40).map(|n| (ms(n * 500_000), ms(n * 500_000 + 9))).collect();
+        let axis = Axis::covering(spans);
+        assert!(axis.segments.len() <= MAX_SEGMENTS && axis.x(ms(39 * 500_000)) <= PLOT_RIGHT);
     }
 }

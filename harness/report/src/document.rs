@@ -77,13 +77,13 @@ pub(super) enum Block {
     /// Words and what they mean.
     Terms(Vec<(String, String)>),
     /// A part with a heading of its own.
-    Part(String, Vec<Block>),
+    Subsection(String, Vec<Block>),
     /// What only some readers want: folded on a page, left out on a terminal.
-    More(String, Vec<Block>),
+    Details(String, Vec<Block>),
     /// Essential but long content: folded on a page, and shown in full on a terminal.
-    Long(String, Vec<Block>),
+    LongDetails(String, Vec<Block>),
     /// Blocks in which the operations of one contradiction can be followed.
-    About(Scope, Vec<Block>),
+    Scoped(LinkScope, Vec<Block>),
 }
 
 /// A number that stands out.
@@ -98,7 +98,7 @@ pub(super) struct Tile {
 
 /// The operations that can be followed in some blocks: their rows have ids that begin with the prefix.
 #[derive(Clone, Default)]
-pub(super) struct Scope {
+pub(super) struct LinkScope {
     /// Unique in the report.
     pub(super) prefix: String,
     /// The indices of their invocations.
@@ -106,7 +106,7 @@ pub(super) struct Scope {
 }
 
 /// A stretch of a text.
-pub(super) enum Piece<'t> {
+pub(super) enum TextFragment<'t> {
     /// Words.
     Text(&'t str),
     /// `#index`: an operation.
@@ -114,21 +114,21 @@ pub(super) enum Piece<'t> {
 }
 
 /// A text, cut at each `#index`.
-pub(super) fn pieces(text: &str) -> Vec<Piece<'_>> {
-    let mut pieces = Vec::new();
-    let (mut rest, mut from) = (text, 0);
-    while let Some(at) = rest[from..].find('#').map(|at| at + from) {
-        let digits = rest[at + 1..].bytes().take_while(u8::is_ascii_digit).count();
-        let end = at + 1 + digits;
-        match rest[at + 1..end].parse() {
+pub(super) fn split_references(text: &str) -> Vec<TextFragment<'_>> {
+    let mut fragments = Vec::new();
+    let (mut rest, mut search_start) = (text, 0);
+    while let Some(offset) = rest[search_start..].find('#').map(|offset| offset + search_start) {
+        let digit_count = rest[offset + 1..].bytes().take_while(u8::is_ascii_digit).count();
+        let end = offset + 1 + digit_count;
+        match rest[offset + 1..end].parse() {
             Ok(index) => {
-                pieces.push(Piece::Text(&rest[..at]));
-                pieces.push(Piece::Operation(index));
-                (rest, from) = (&rest[end..], 0);
+                fragments.push(TextFragment::Text(&rest[..offset]));
+                fragments.push(TextFragment::Operation(index));
+                (rest, search_start) = (&rest[end..], 0);
             }
-            Err(_) => from = end,
+            Err(_) => search_start = end,
         }
     }
-    pieces.push(Piece::Text(rest));
-    pieces
+    fragments.push(TextFragment::Text(rest));
+    fragments
 }

@@ -2,9 +2,9 @@
 //!
 //! Histories record the `Display` form of a fault, which is part of the digest. Reports use the texts in this module.
 
-use netsplit_nemesis::{Delay, DiskTrouble, Fault, MessageFault, Skew, Step, Target};
+use netsplit_nemesis::{Delay, DiskFaultKind, Fault, MessageFault, Skew, Step, Target};
 
-use super::story::Story;
+use super::story::ReportContext;
 use super::words;
 
 /// Two descriptions of one fault.
@@ -16,50 +16,58 @@ pub(super) struct FaultText {
 }
 
 /// Describes a step. Returns `None` if the step selects its hosts at run time and the recording does not name them.
-pub(super) fn describe(story: &Story<'_>, step: &Step) -> Option<FaultText> {
+pub(super) fn describe(story: &ReportContext<'_>, step: &Step) -> Option<FaultText> {
     let targets = step.fault.targets();
-    let hosts = super::flights::aimed_at(story, step);
+    let hosts = super::flights::target_hosts(story, step);
     if hosts.is_empty() && !targets.is_empty() {
         return None;
     }
     let is_leader = story.case.system.leads && matches!(targets, [Target::Leader | Target::NextLeader]);
-    let who = if is_leader { format!("the leader {}", words::listed(&hosts)) } else { words::listed(&hosts) };
-    let (label, clause) = texts(&step.fault, &who, hosts.len());
+    let subject =
+        if is_leader { format!("the leader {}", words::format_list(&hosts)) } else { words::format_list(&hosts) };
+    let (label, clause) = label_and_clause(&step.fault, &subject, hosts.len());
     Some(FaultText { label, clause })
 }
 
-/// Returns the label and the clause. `who` names the `count` hosts that the fault targets.
+/// Returns the label and the clause. `subject` names the `count` hosts that the fault targets.
 #[deny(clippy::wildcard_enum_match_arm)]
-fn texts(fault: &Fault, who: &str, count: usize) -> (String, String) {
-    let was = was(count);
+fn label_and_clause(fault: &Fault, subject: &str, count: usize) -> (String, String) {
+    let verb = was_or_were(count);
     match fault {
-        Fault::Cut { sides, .. } => partition(sides),
+        Fault::Cut { sides, .. } => describe_partition(sides),
         Fault::Flap { sides, period_ms, .. } => {
-            let (label, clause) = partition(sides);
+            let (label, clause) = describe_partition(sides);
             (format!("flapping {label}"), format!("{clause} for half of every {period_ms} ms"))
         }
         Fault::CutLinks { links, .. } => {
             let names: Vec<String> = links.iter().map(|(a, b)| format!("{a}–{b}")).collect();
-            let (noun, names) = (if links.len() == 1 { "link" } else { "links" }, words::listed(&names));
+            let (noun, names) = (if links.len() == 1 { "link" } else { "links" }, words::format_list(&names));
             (format!("partial partition ({names})"), format!("a partial partition blocked the {noun} {names}"))
         }
         Fault::Isolate { .. } => {
-            let each = if count == 1 { "" } else { " each" };
-            (format!("partition that isolates {who}"), format!("{who} {was}{each} partitioned from all other nodes"))
+            let each_suffix = if count == 1 { "" } else { " each" };
+            (
+                format!("partition that isolates {subject}"),
+                format!("{subject} {verb}{each_suffix} partitioned from all other nodes"),
+            )
         }
         Fault::OneWay { from, to } => {
-            let direction = format!("from {} to {}", words::listed(from), words::listed(to));
+            let direction = format!("from {} to {}", words::format_list(from), words::format_list(to));
             (format!("one-way partition {direction}"), format!("a one-way partition dropped messages {direction}"))
         }
-        Fault::Crash { .. } => (format!("crash of {who}"), format!("{who} {was} down after a crash")),
-        Fault::PowerLoss { .. } => (format!("power loss on {who}"), format!("{who} {was} down after a power loss")),
-        Fault::Amnesia { .. } => (format!("disk loss on {who}"), format!("{who} {was} down and lost all data on disk")),
-        Fault::FlipBit { .. } => {
-            (format!("disk corruption on {who}"), format!("{who} {was} down while a bit on disk was flipped"))
+        Fault::Crash { .. } => (format!("crash of {subject}"), format!("{subject} {verb} down after a crash")),
+        Fault::PowerLoss { .. } => {
+            (format!("power loss on {subject}"), format!("{subject} {verb} down after a power loss"))
         }
-        Fault::Pause { .. } => (format!("pause of {who}"), format!("{who} {was} paused")),
+        Fault::Amnesia { .. } => {
+            (format!("disk loss on {subject}"), format!("{subject} {verb} down and lost all data on disk"))
+        }
+        Fault::FlipBit { .. } => {
+            (format!("disk corruption on {subject}"), format!("{subject} {verb} down while a bit on disk was flipped"))
+        }
+        Fault::Pause { .. } => (format!("pause of {subject}"), format!("{subject} {verb} paused")),
         Fault::Interleave { .. } => {
-            (format!("thread reordering on {who}"), format!("the threads on {who} ran in a different order"))
+            (format!("thread reordering on {subject}"), format!("the threads on {subject} ran in a different order"))
         }
         Fault::Skew { clock, .. } => {
             let skew = match *clock {
@@ -69,7 +77,7 @@ fn texts(fault: &Fault, who: &str, count: usize) -> (String, String) {
                 }
                 Skew::Strobe(ms, period_ms) => format!("jumped by {ms} ms and back every {period_ms} ms"),
             };
-            (format!("clock skew on {who}"), format!("the clock on {who} {skew}"))
+            (format!("clock skew on {subject}"), format!("the clock on {subject} {skew}"))
         }
         Fault::Slow { delay, .. } => {
             let delay = match delay {
@@ -77,7 +85,7 @@ fn texts(fault: &Fault, who: &str, count: usize) -> (String, String) {
                 Delay::Uniform(min, max) => format!("{min} to {max} ms"),
                 Delay::Exponential(mean) => format!("{mean} ms on average"),
             };
-            (format!("slow network at {who}"), format!("messages to and from {who} were delayed by {delay}"))
+            (format!("slow network at {subject}"), format!("messages to and from {subject} were delayed by {delay}"))
         }
         Fault::Weather { mishap, permille, .. } => {
             let (noun, effect) = match mishap {
@@ -88,51 +96,55 @@ fn texts(fault: &Fault, who: &str, count: usize) -> (String, String) {
                 MessageFault::Delay => ("packet delay", "delayed"),
                 MessageFault::Echo => ("late packet duplication", "delivered again later"),
             };
-            let chance = words::share(Some(u32::from(*permille)));
+            let chance = words::format_percent(Some(u32::from(*permille)));
             (
-                format!("{noun} at {who}"),
-                format!("each message to or from {who} had a {chance} chance of being {effect}"),
+                format!("{noun} at {subject}"),
+                format!("each message to or from {subject} had a {chance} chance of being {effect}"),
             )
         }
         Fault::Throttle { bytes_per_s, .. } => (
-            format!("bandwidth limit at {who}"),
-            format!("the links of {who} carried only {bytes_per_s} bytes per second"),
+            format!("bandwidth limit at {subject}"),
+            format!("the links of {subject} carried only {bytes_per_s} bytes per second"),
         ),
         Fault::Disk { trouble, .. } => match trouble {
-            DiskTrouble::Full => (format!("full disk on {who}"), format!("the disk on {who} was full")),
-            DiskTrouble::SyncFails => (format!("fsync failure on {who}"), format!("fsync failed on {who}")),
-            DiskTrouble::SyncLies => {
-                (format!("ignored fsync on {who}"), format!("fsync on {who} reported success without saving the data"))
-            }
-            DiskTrouble::Slow(ms) => (format!("slow disk on {who}"), format!("fsync on {who} took {ms} ms")),
+            DiskFaultKind::Full => (format!("full disk on {subject}"), format!("the disk on {subject} was full")),
+            DiskFaultKind::SyncFails => (format!("fsync failure on {subject}"), format!("fsync failed on {subject}")),
+            DiskFaultKind::SyncLies => (
+                format!("ignored fsync on {subject}"),
+                format!("fsync on {subject} reported success without saving the data"),
+            ),
+            DiskFaultKind::Slow(ms) => (format!("slow disk on {subject}"), format!("fsync on {subject} took {ms} ms")),
         },
     }
 }
 
 /// Describes a partition, starting with its smallest side.
-fn partition(sides: &[Vec<String>]) -> (String, String) {
+fn describe_partition(sides: &[Vec<String>]) -> (String, String) {
     if let [first, second] = sides {
         let (small, large) = if second.len() < first.len() { (second, first) } else { (first, second) };
-        let (was, small, large) = (was(small.len()), words::listed(small), words::listed(large));
-        return (format!("partition of {small} from {large}"), format!("{small} {was} partitioned from {large}"));
+        let (verb, small, large) = (was_or_were(small.len()), words::format_list(small), words::format_list(large));
+        return (format!("partition of {small} from {large}"), format!("{small} {verb} partitioned from {large}"));
     }
     let groups: Vec<String> = sides.iter().map(|side| format!("({})", side.join(", "))).collect();
-    let groups = words::listed(&groups);
+    let groups = words::format_list(&groups);
     (format!("partition into {groups}"), format!("the network was partitioned into the groups {groups}"))
 }
 
-fn was(count: usize) -> &'static str {
+fn was_or_were(count: usize) -> &'static str {
     if count == 1 { "was" } else { "were" }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::partition;
+    use super::describe_partition;
 
     #[test]
     fn a_partition_starts_with_its_smallest_side() {
         let side = |names: &str| names.split(' ').map(str::to_owned).collect::<Vec<_>>();
-        assert_eq!(partition(&[side("n3 n4"), side("n1")]).1, "n1 was partitioned from n3 and n4");
-        assert_eq!(partition(&[side("n1"), side("n2"), side("n3 n4")]).0, "partition into (n1), (n2) and (n3, n4)");
+        assert_eq!(describe_partition(&[side("n3 n4"), side("n1")]).1, "n1 was partitioned from n3 and n4");
+        assert_eq!(
+            describe_partition(&[side("n1"), side("n2"), side("n3 n4")]).0,
+            "partition into (n1), (n2) and (n3, n4)"
+        );
     }
 }

@@ -1,31 +1,31 @@
 //! How often it happens.
 
 use super::document::{Block, Section};
-use super::drawn::{Likeness, command};
-use super::story::Story;
+use super::plan_command::{CommandMatch, command};
+use super::story::ReportContext;
 use super::words;
 use crate::judge::Overall;
 
 /// The part; where nobody has counted, it says how to.
-pub(super) fn section(story: &Story<'_>) -> Section {
-    let held = story.results.overall == Overall::Valid;
-    let title = if held { "Pass rate" } else { "Failure rate" };
-    let (likeness, command) = command(story.case, story.case.system.name, "0..50").unzip();
-    let is_cut_down = likeness != Some(Likeness::Same);
+pub(super) fn section(story: &ReportContext<'_>) -> Section {
+    let is_valid = story.results.overall == Overall::Valid;
+    let title = if is_valid { "Pass rate" } else { "Failure rate" };
+    let (command_match, command) = command(story.case, story.case.system.name, "0..50").unzip();
+    let is_shrunk = command_match != Some(CommandMatch::Exact);
     let description = match story.frequency {
         Some(frequency) => format!(
             "{} of {} with different seeds had the same result as {}.",
             frequency.alike,
             words::count(frequency.runs, "run"),
-            if is_cut_down { "the original run before shrinking" } else { "this run" }
+            if is_shrunk { "the original run before shrinking" } else { "this run" }
         ),
-        None if is_cut_down => {
+        None if is_shrunk => {
             "This run was shrunk or edited, so it does not show how often a full run has this result.".to_owned()
         }
         None => "A single run does not show how often this result occurs.".to_owned(),
     };
     let mut blocks = vec![Block::Text(description)];
-    if let Some(command) = story.counted_by {
+    if let Some(command) = story.frequency_command {
         blocks.push(Block::Text("To repeat these runs:".to_owned()));
         blocks.push(Block::Command(command.to_owned()));
     } else if let Some(command) = command {

@@ -4,7 +4,7 @@ use super::document::Block;
 use crate::registry::Registry;
 
 /// Words with their meaning here.
-const WORDS: [(&str, &str); 14] = [
+const TERMS: [(&str, &str); 14] = [
     ("operation", "A client's request to a node. It consists of an invocation and at most one completion."),
     (
         "invocation, completion",
@@ -55,29 +55,32 @@ const WORDS: [(&str, &str); 14] = [
 ];
 
 /// What a reader must not conclude.
-pub(super) fn blind(are_programs: bool) -> Vec<String> {
-    let [judged, computing] = if are_programs { OF_PROGRAMS } else { OF_RUST_NODES };
-    let all = [
+pub(super) fn limitations(uses_real_programs: bool) -> Vec<String> {
+    let [check_coverage, execution_model] =
+        if uses_real_programs { PROGRAM_LIMITATIONS } else { RUST_NODE_LIMITATIONS };
+    let sentences = [
         "A valid run does not prove that the system is correct. Another seed, another fault schedule or a \
          longer run may find a violation.",
-        &format!("{judged} They do not cover data that was never read, or operations that the workload does not use."),
+        &format!(
+            "{check_coverage} They do not cover data that was never read, or operations that the workload does not use."
+        ),
         "An operation with an unknown outcome (info) can explain many different results. A run with many such \
          operations is a weaker test.",
-        computing,
+        execution_model,
         "Only the listed faults were tested. A fault that affected no message or operation tests only its \
          aftereffects.",
     ];
-    all.map(str::to_owned).to_vec()
+    sentences.map(str::to_owned).to_vec()
 }
 
 /// What is judged, and what computing is like.
-const OF_RUST_NODES: [&str; 2] = [
+const RUST_NODE_LIMITATIONS: [&str; 2] = [
     "The checks cover the responses to clients and the state that nodes report: leaders, votes, committed \
      entries and restart counts.",
     "Time is simulated, and code takes no time to run. Slow processors and races between the threads of a node \
      are not simulated.",
 ];
-const OF_PROGRAMS: [&str; 2] = [
+const PROGRAM_LIMITATIONS: [&str; 2] = [
     "The checks cover the responses to clients, program crashes, and the numbers under `[monotonic]` in the \
      config file.",
     "In simulated time, code takes no time to run and only one thread runs at once. Only the interleave nemesis \
@@ -91,7 +94,7 @@ struct Fallacy {
     /// The families of faults that refute it, by the names that `--nemesis` takes.
     refuted_by: &'static [&'static str],
     /// The counterexample of `results/gallery` that shows what comes of the belief; empty if nothing here falls for it.
-    shown_by: &'static str,
+    gallery_example: &'static str,
 }
 
 /// All eight.
@@ -100,59 +103,59 @@ const FALLACIES: [Fallacy; 8] = [
         belief: "The network is reliable",
         truth: "Connections break, and machines crash.",
         refuted_by: &["partition", "crash", "power-loss", "loss"],
-        shown_by: "redis-failover-stale-read",
+        gallery_example: "redis-failover-stale-read",
     },
     Fallacy {
         belief: "Latency is zero",
         truth: "A message can arrive after its sender has timed out and retried.",
         refuted_by: &["slow", "partition"],
-        shown_by: "redis-resend-above-upper-bound",
+        gallery_example: "redis-resend-above-upper-bound",
     },
     Fallacy {
         belief: "Bandwidth is infinite",
         truth: "Messages queue up on a slow link and arrive after the timeout.",
         refuted_by: &["bandwidth"],
-        shown_by: "",
+        gallery_example: "",
     },
     Fallacy {
         belief: "The network is secure",
         truth: "Data can be altered in transit, and input can be malicious. The simulated systems detect \
              corruption with checksums.",
         refuted_by: &["corruption"],
-        shown_by: "",
+        gallery_example: "",
     },
     Fallacy {
         belief: "Topology doesn't change",
         truth: "Reachability changes from second to second, and nodes leave and rejoin.",
         refuted_by: &["flapping", "rolling-restart", "crash"],
-        shown_by: "groups-no-monitor-dead-member",
+        gallery_example: "groups-no-monitor-dead-member",
     },
     Fallacy {
         belief: "There is one administrator",
         truth: "One operator restarts a machine while another changes the network.",
         refuted_by: &["partition,crash", "swarm"],
-        shown_by: "raft-reply-before-commit-stale-read",
+        gallery_example: "raft-reply-before-commit-stale-read",
     },
     Fallacy {
         belief: "Transport cost is zero",
         truth: "Agreement costs messages and round trips. A design that saves them may return stale data.",
         refuted_by: &[],
-        shown_by: "redis-stale-cache-stale-read",
+        gallery_example: "redis-stale-cache-stale-read",
     },
     Fallacy {
         belief: "The network is homogeneous",
         truth: "Clocks differ, links fail independently, and each link has its own latency.",
         refuted_by: &["skew", "one-way", "slow"],
-        shown_by: "quorum-lww-stale-read",
+        gallery_example: "quorum-lww-stale-read",
     },
 ];
 
 /// The part: the words, then the fallacies with the faults that there are against each.
 pub(super) fn blocks(registry: &Registry) -> Vec<Block> {
-    let words = WORDS.map(|(word, meaning)| (word.to_owned(), meaning.to_owned()));
+    let terms = TERMS.map(|(term, meaning)| (term.to_owned(), meaning.to_owned()));
     vec![
-        Block::Terms(words.to_vec()),
-        Block::Part(
+        Block::Terms(terms.to_vec()),
+        Block::Subsection(
             "The eight fallacies of distributed computing".to_owned(),
             vec![Block::Terms(FALLACIES.iter().map(|fallacy| describe(fallacy, registry)).collect())],
         ),
@@ -161,18 +164,18 @@ pub(super) fn blocks(registry: &Registry) -> Vec<Block> {
 
 fn describe(fallacy: &Fallacy, registry: &Registry) -> (String, String) {
     // a family that is named but not registered could not be run
-    let known = fallacy.refuted_by.iter().filter(|families| registry.nemeses_named(families).is_ok());
-    let tries: Vec<String> = known.map(|families| format!("--nemesis {families}")).collect();
-    let tries = match (fallacy.refuted_by.is_empty(), tries.is_empty()) {
+    let registered_families = fallacy.refuted_by.iter().filter(|families| registry.nemeses_named(families).is_ok());
+    let suggestions: Vec<String> = registered_families.map(|families| format!("--nemesis {families}")).collect();
+    let suggestions = match (fallacy.refuted_by.is_empty(), suggestions.is_empty()) {
         (true, _) => String::new(),
         (false, true) => " No available fault tests this.".to_owned(),
-        (false, false) => format!(" Test this with {}.", tries.join(" or ")),
+        (false, false) => format!(" Test this with {}.", suggestions.join(" or ")),
     };
-    let shown = match fallacy.shown_by {
+    let example_hint = match fallacy.gallery_example {
         "" => String::new(),
         counterexample => format!(" For an example, see results/gallery/{counterexample}."),
     };
-    (fallacy.belief.to_owned(), format!("{}{tries}{shown}", fallacy.truth))
+    (fallacy.belief.to_owned(), format!("{}{suggestions}{example_hint}", fallacy.truth))
 }
 
 #[cfg(test)]
@@ -180,32 +183,32 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_page_on_faults_maps_each_fallacy_to_the_same_faults_and_exhibit() {
+    fn fault_docs_list_the_same_faults_and_example_for_each_fallacy() {
         let page = include_str!("../../docs/faults.md");
         for fallacy in &FALLACIES {
             let row = page.lines().find(|line| line.starts_with(&format!("| {} ", fallacy.belief)));
             let row = row.unwrap_or_else(|| panic!("faults.md has no row for: {}", fallacy.belief));
             let faults = fallacy.refuted_by.iter().map(|families| format!("`{}`", families.replace(',', "+")));
-            for wanted in faults.chain([fallacy.shown_by.to_owned()]) {
-                assert!(row.contains(&wanted), "`{wanted}` is missing in: {row}");
+            for expected in faults.chain([fallacy.gallery_example.to_owned()]) {
+                assert!(row.contains(&expected), "`{expected}` is missing in: {row}");
             }
         }
     }
 
     #[test]
-    fn every_exhibit_is_in_the_gallery_that_is_committed_and_every_fault_is_registered() {
+    fn every_example_is_in_the_gallery_and_every_fault_is_registered() {
         let gallery = concat!(env!("CARGO_MANIFEST_DIR"), "/../../results/gallery");
         let gallery = std::path::Path::new(gallery);
         for fallacy in &FALLACIES {
             for families in fallacy.refuted_by {
                 assert!(Registry::builtin().nemeses_named(families).is_ok(), "{families}");
             }
-            let is_there = gallery.join(fallacy.shown_by).join("report.html").is_file();
+            let has_report = gallery.join(fallacy.gallery_example).join("report.html").is_file();
             let is_committed = gallery.join("gallery.csv").is_file();
             assert!(
-                is_there || !is_committed || fallacy.shown_by.is_empty(),
+                has_report || !is_committed || fallacy.gallery_example.is_empty(),
                 "{} is not in the gallery",
-                fallacy.shown_by
+                fallacy.gallery_example
             );
         }
     }

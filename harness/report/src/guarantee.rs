@@ -2,7 +2,7 @@
 
 use netsplit_runtime::system::Level;
 
-use super::story::Story;
+use super::story::ReportContext;
 use super::{model, words};
 use crate::cluster::ProgramCluster;
 use crate::judge::Overall;
@@ -12,7 +12,7 @@ pub(super) struct Guarantee {
     /// The standard term, such as `linearizability`.
     pub(super) name: String,
     /// One sentence that defines the term, without the final period.
-    meaning: String,
+    definition: String,
     /// The consistency model, if the property is one.
     pub(super) level: Option<Level>,
 }
@@ -26,7 +26,7 @@ const SERIALIZABILITY: &str = "serializability";
 const STRICT_SERIALIZABILITY: &str = "strict serializability";
 
 /// The checkers whose guarantee does not depend on the system: the checker, the guarantee's name and its meaning.
-const CHECKERS: &[(&str, &str, &str)] = &[
+const CHECKER_GUARANTEES: &[(&str, &str, &str)] = &[
     ("agreement", "agreement", "Two nodes never decide the same question differently"),
     ("answers", "valid responses", "Every request receives a response of the expected type"),
     (
@@ -64,7 +64,7 @@ const CHECKERS: &[(&str, &str, &str)] = &[
 ];
 
 /// The built-in servers whose documentation disclaims a guarantee that netsplit checks, and these guarantees.
-const DISCLAIMED: &[(&[&str], &[&str])] = &[
+const DISCLAIMED_GUARANTEES: &[(&[&str], &[&str])] = &[
     (&["mongodb", "redis-cluster", "redis-sentinel", "redis-server-everysec"], &[DURABILITY, "linearizability"]),
     (
         &["etcd-serializable", "mongodb-local-reads", "mongodb-majority-reads", "postgres-standby", "zookeeper"],
@@ -75,38 +75,39 @@ const DISCLAIMED: &[(&[&str], &[&str])] = &[
 
 impl Guarantee {
     /// Returns the guarantee of the checker that failed. If no checker failed, returns that of the workload's first checker.
-    pub(super) fn of(story: &Story<'_>) -> Guarantee {
-        let level = story.case.promised().level;
-        if let Some((checker, evidence)) = story.witness() {
+    pub(super) fn for_run(story: &ReportContext<'_>) -> Guarantee {
+        let level = story.case.applicable_claim().level;
+        if let Some((checker, evidence)) = story.counterexample() {
             // A set checker reports a late element only if the system must show writes immediately.
             if checker == "set-full" && evidence.anomaly == "stale-read" {
-                return Guarantee::model(level);
+                return Guarantee::from_level(level);
             }
-            return Guarantee::of_checker(story, checker).unwrap_or_else(|| {
-                let checker = words::clipped(checker);
+            return Guarantee::for_checker(story, checker).unwrap_or_else(|| {
+                let checker = words::truncate(checker);
                 Guarantee::new(&checker, &format!("The history passes the {checker} checker"))
             });
         }
         if story.results.overall == Overall::Liveness {
             return Guarantee::new("recovery", "Every node serves requests again after all faults have ended");
         }
-        let mut known = story.results.verdicts.iter().filter_map(|it| Guarantee::of_checker(story, &it.checker));
-        known.next().unwrap_or_else(|| Guarantee::model(level))
+        let mut guarantees =
+            story.results.verdicts.iter().filter_map(|result| Guarantee::for_checker(story, &result.checker));
+        guarantees.next().unwrap_or_else(|| Guarantee::from_level(level))
     }
 
-    fn of_checker(story: &Story<'_>, checker: &str) -> Option<Guarantee> {
+    fn for_checker(story: &ReportContext<'_>, checker: &str) -> Option<Guarantee> {
         let is_maelstrom = story.case.cluster.as_ref().is_some_and(|cluster| cluster.maelstrom.is_some());
-        Some(match (checker, story.case.promised().level) {
-            ("linearizable", _) => Guarantee::model(Level::Linearizable),
-            ("sequential", _) => Guarantee::model(Level::Sequential),
-            ("timeline", _) => Guarantee::model(Level::Timeline),
-            ("causal", _) => Guarantee::model(Level::Causal),
-            ("eventual", _) => Guarantee::model(Level::Eventual),
+        Some(match (checker, story.case.applicable_claim().level) {
+            ("linearizable", _) => Guarantee::from_level(Level::Linearizable),
+            ("sequential", _) => Guarantee::from_level(Level::Sequential),
+            ("timeline", _) => Guarantee::from_level(Level::Timeline),
+            ("causal", _) => Guarantee::from_level(Level::Causal),
+            ("eventual", _) => Guarantee::from_level(Level::Eventual),
             ("list-append", Level::Linearizable) if !is_maelstrom => Guarantee::new(
                 STRICT_SERIALIZABILITY,
                 "Transactions behave as if they ran one at a time, in an order that respects real time",
             ),
-            ("list-append", Level::Serializable) if !is_maelstrom => Guarantee::model(Level::Serializable),
+            ("list-append", Level::Serializable) if !is_maelstrom => Guarantee::from_level(Level::Serializable),
             ("list-append" | "rw-register", _) => {
                 Guarantee::new(ISOLATION, "Transactions show no anomaly that the configured isolation level forbids")
             }
@@ -119,67 +120,71 @@ impl Guarantee {
                 "Every acknowledged message is delivered, in any order, and no other message appears",
             ),
             _ => {
-                let (_, name, meaning) = CHECKERS.iter().find(|(known, ..)| *known == checker)?;
-                Guarantee::new(name, meaning)
+                let (_, name, definition) =
+                    CHECKER_GUARANTEES.iter().find(|(checker_name, ..)| *checker_name == checker)?;
+                Guarantee::new(name, definition)
             }
         })
     }
 
-    fn new(name: &str, meaning: &str) -> Guarantee {
-        Guarantee { name: name.to_owned(), meaning: meaning.to_owned(), level: None }
+    fn new(name: &str, definition: &str) -> Guarantee {
+        Guarantee { name: name.to_owned(), definition: definition.to_owned(), level: None }
     }
 
-    fn model(level: Level) -> Guarantee {
-        Guarantee { level: Some(level), ..Guarantee::new(model::name(level), model::meaning(level)) }
+    fn from_level(level: Level) -> Guarantee {
+        Guarantee { level: Some(level), ..Guarantee::new(model::name(level), model::definition(level)) }
     }
 }
 
 /// Returns the `Expected` line: the guarantee, and whether the system claims it under the faults of the run.
-pub(super) fn expected(story: &Story<'_>) -> String {
-    let Guarantee { name, meaning, .. } = Guarantee::of(story);
+pub(super) fn expected_line(story: &ReportContext<'_>) -> String {
+    let Guarantee { name, definition: meaning, .. } = Guarantee::for_run(story);
     let system = story.case.system;
     let families = story.families();
     let Some(claim) = system.claim_under(&families) else {
-        let unclaimed = under(&story.case.beyond());
-        return format!("{meaning} ({name}). {} does not guarantee this {unclaimed}.", system.name);
+        let unclaimed_faults = fault_condition(&story.case.unclaimed_families());
+        return format!("{meaning} ({name}). {} does not guarantee this {unclaimed_faults}.", system.name);
     };
     if !story.case.settings().has_known_design {
         let disclaimer = if is_disclaimed(story, &name) { ", which this configuration does not guarantee" } else { "" };
         format!("{meaning}. The run was checked for {name}{disclaimer}.")
     } else if !claim.weakened {
-        format!("{meaning} ({name}). {} guarantees this {}.", system.name, under(&families))
-    } else if story.is_broken() {
+        format!("{meaning} ({name}). {} guarantees this {}.", system.name, fault_condition(&families))
+    } else if story.has_violation() {
         format!("{meaning} ({name}).")
     } else {
         format!("{meaning} ({name}). This variant has a deliberate bug, so other runs may fail.")
     }
 }
 
-fn is_disclaimed(story: &Story<'_>, guarantee: &str) -> bool {
-    let server = story.case.cluster.as_ref().and_then(ProgramCluster::ready_made);
+fn is_disclaimed(story: &ReportContext<'_>, guarantee: &str) -> bool {
+    let server = story.case.cluster.as_ref().and_then(ProgramCluster::built_in_server);
     server.is_some_and(|server| {
-        DISCLAIMED.iter().any(|(servers, guarantees)| servers.contains(&server.name) && guarantees.contains(&guarantee))
+        DISCLAIMED_GUARANTEES
+            .iter()
+            .any(|(servers, guarantees)| servers.contains(&server.name) && guarantees.contains(&guarantee))
     })
 }
 
-fn under(families: &[&str]) -> String {
-    let faults: Vec<String> = families.iter().copied().filter(|family| *family != "none").map(words::clipped).collect();
+fn fault_condition(families: &[&str]) -> String {
+    let faults: Vec<String> =
+        families.iter().copied().filter(|family| *family != "none").map(words::truncate).collect();
     if faults.is_empty() {
         "when there are no faults".to_owned()
     } else {
-        format!("under {} faults", words::listed(&faults))
+        format!("under {} faults", words::format_list(&faults))
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::DISCLAIMED;
-    use netsplit_programs::cluster::ready_made::READY_MADE;
+    use super::DISCLAIMED_GUARANTEES;
+    use netsplit_programs::cluster::ready_made::BUILT_IN_CLUSTERS;
 
     #[test]
     fn every_disclaimer_belongs_to_a_built_in_server() {
-        for name in DISCLAIMED.iter().flat_map(|(servers, _)| *servers) {
-            assert!(READY_MADE.iter().any(|server| server.name == *name), "{name}");
+        for name in DISCLAIMED_GUARANTEES.iter().flat_map(|(servers, _)| *servers) {
+            assert!(BUILT_IN_CLUSTERS.iter().any(|server| server.name == *name), "{name}");
         }
     }
 }

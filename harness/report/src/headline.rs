@@ -4,20 +4,20 @@ use std::time::Duration;
 
 use netsplit_checker::{Evidence, Verdict};
 
-use super::story::Story;
+use super::story::ReportContext;
 use super::{anomaly, words};
-use crate::judge::{Judged, Overall};
+use crate::judge::{CheckerResult, Overall};
 use crate::recording::Stuck;
 
 /// The page's name.
-pub(super) fn title(story: &Story<'_>) -> String {
-    format!("{}: {}", story.results.overall.label(), story.run())
+pub(super) fn title(story: &ReportContext<'_>) -> String {
+    format!("{}: {}", story.results.overall.label(), story.run_label())
 }
 
 /// Returns the heading of the report, such as `Lost write: redis-failover dropped an acknowledged write`.
-pub(super) fn heading(story: &Story<'_>) -> String {
+pub(super) fn heading(story: &ReportContext<'_>) -> String {
     let results = story.results;
-    let found = match (results.overall, story.witness()) {
+    let outcome = match (results.overall, story.counterexample()) {
         (Overall::Invalid, Some((_, evidence))) => return anomaly::title(story, evidence),
         (Overall::Invalid, None) => "violation".to_owned(),
         (Overall::Liveness, _) => format!("{} failed to recover", words::count(results.stuck.len(), "node")),
@@ -25,40 +25,43 @@ pub(super) fn heading(story: &Story<'_>) -> String {
         (Overall::Vacuous, _) => "inconclusive (vacuous run)".to_owned(),
         (Overall::Unknown, _) => "inconclusive (checker could not decide)".to_owned(),
     };
-    let families = if story.is_broken() { story.case.present_families() } else { story.families() };
-    let families: Vec<String> = families.into_iter().map(words::clipped).collect();
-    let under = if families.iter().all(|family| family == "none") {
+    let families = if story.has_violation() { story.case.present_families() } else { story.families() };
+    let families: Vec<String> = families.into_iter().map(words::truncate).collect();
+    let fault_condition = if families.iter().all(|family| family == "none") {
         "without any fault".to_owned()
     } else {
-        format!("under {}", words::listed(&families.into_iter().filter(|it| it != "none").collect::<Vec<_>>()))
+        format!(
+            "under {}",
+            words::format_list(&families.into_iter().filter(|family| family != "none").collect::<Vec<_>>())
+        )
     };
-    format!("{}: {found} {under}", story.case.system.name)
+    format!("{}: {outcome} {fault_condition}", story.case.system.name)
 }
 
 /// The verdict as a badge says it: what a system does under faults that it does not promise to live with breaks no promise.
-pub(super) fn badge(story: &Story<'_>) -> (&'static str, String) {
+pub(super) fn badge(story: &ReportContext<'_>) -> (&'static str, String) {
     let overall = story.results.overall;
-    if story.is_broken() && story.is_beyond() {
+    if story.has_violation() && story.is_outside_guarantees() {
         return ("beyond", format!("{}, outside its guarantees", overall.label()));
     }
-    (overall.word(), overall.label().to_owned())
+    (overall.as_str(), overall.label().to_owned())
 }
 
 /// What was seen.
-pub(super) fn seen(story: &Story<'_>) -> String {
+pub(super) fn observed_line(story: &ReportContext<'_>) -> String {
     let results = story.results;
     match results.overall {
-        Overall::Invalid => match story.witness() {
-            Some((_, evidence)) => finding(story, evidence),
+        Overall::Invalid => match story.counterexample() {
+            Some((_, evidence)) => describe_violation(story, evidence),
             None => "A guarantee was violated".to_owned(),
         },
         Overall::Liveness => {
-            let stuck = words::count(results.stuck.len(), "node");
+            let stuck_nodes = words::count(results.stuck.len(), "node");
             if results.effects.is_empty() {
-                format!("{stuck} did not respond to the final reads, although no fault was injected")
+                format!("{stuck_nodes} did not respond to the final reads, although no fault was injected")
             } else {
-                let within = words::about(story.case.time_to_come_back());
-                format!("{stuck} failed to recover within {within} after all faults were healed")
+                let recovery_timeout = words::format_duration(story.case.recovery_window());
+                format!("{stuck_nodes} failed to recover within {recovery_timeout} after all faults were healed")
             }
         }
         Overall::Unknown => "A checker could not decide whether the guarantee holds".to_owned(),
@@ -66,81 +69,87 @@ pub(super) fn seen(story: &Story<'_>) -> String {
             "No violation was found, but the run was vacuous: it could not have revealed a violation".to_owned()
         }
         Overall::Valid => {
-            let hits = results.effects.iter().filter(|effect| effect.is_effective()).count();
-            let through = match hits {
+            let effective_faults = results.effects.iter().filter(|effect| effect.is_effective()).count();
+            let fault_suffix = match effective_faults {
                 0 => String::new(),
-                hits => format!(" under {}", words::count(hits, "effective fault")),
+                effective_faults => format!(" under {}", words::count(effective_faults, "effective fault")),
             };
-            format!("No violation was found in {}{through}", words::count(story.operations.len(), "operation"))
+            format!("No violation was found in {}{fault_suffix}", words::count(story.operations.len(), "operation"))
         }
     }
 }
 
 /// Describes a violation in complete sentences, without the final period.
-pub(super) fn finding(story: &Story<'_>, evidence: &Evidence) -> String {
+pub(super) fn describe_violation(story: &ReportContext<'_>, evidence: &Evidence) -> String {
     anomaly::description(story, evidence)
 }
 
 /// Why the verdict is what it is, checker by checker and node by node.
-pub(super) fn because(story: &Story<'_>) -> Vec<String> {
+pub(super) fn verdict_reasons(story: &ReportContext<'_>) -> Vec<String> {
     let results = story.results;
-    let mut because: Vec<String> = results.verdicts.iter().map(verdict).collect();
-    let is_told = |reason: &&String| {
-        let of_checker = |judged: &Judged| match &judged.verdict {
+    let mut reasons: Vec<String> = results.verdicts.iter().map(format_verdict).collect();
+    let is_already_listed = |reason: &&String| {
+        let has_same_reason = |result: &CheckerResult| match &result.verdict {
             Verdict::Valid { vacuous: Some(vacuous) } => {
-                *reason == vacuous || **reason == format!("{}: {vacuous}", judged.checker)
+                *reason == vacuous || **reason == format!("{}: {vacuous}", result.checker)
             }
             _ => false,
         };
-        results.verdicts.iter().any(of_checker)
+        results.verdicts.iter().any(has_same_reason)
     };
-    let passes = results.overall != Overall::Invalid;
-    let others = results.vacuous.iter().filter(|reason| passes && !is_told(reason));
-    because.extend(others.map(|reason| format!("The run is inconclusive: {reason}.")));
-    because.extend(results.stuck.iter().take(50).map(stuck));
-    because.extend(story.case.slow_disks().filter(|_| !results.stuck.is_empty()).map(|disks| slow(&disks, story)));
-    because
+    let has_no_violation = results.overall != Overall::Invalid;
+    let other_reasons = results.vacuous.iter().filter(|reason| has_no_violation && !is_already_listed(reason));
+    reasons.extend(other_reasons.map(|reason| format!("The run is inconclusive: {reason}.")));
+    reasons.extend(results.stuck.iter().take(50).map(describe_stuck_node));
+    reasons.extend(
+        story
+            .case
+            .describe_slow_disks()
+            .filter(|_| !results.stuck.is_empty())
+            .map(|disks| slow_disk_note(&disks, story)),
+    );
+    reasons
 }
 
 /// What no heal ends, where nodes did not come back.
-fn slow(disks: &str, story: &Story<'_>) -> String {
-    let leads =
+fn slow_disk_note(disks: &str, story: &ReportContext<'_>) -> String {
+    let leader_note =
         ". A leader that waits for its disk sends its heartbeats late, so it can lose its leadership repeatedly";
-    let leads = if story.case.system.leads { leads } else { "" };
-    format!("Slow disks are never healed: {disks} until the end of the run{leads}.")
+    let leader_note = if story.case.system.leads { leader_note } else { "" };
+    format!("Slow disks are never healed: {disks} until the end of the run{leader_note}.")
 }
 
 /// A checker's answer in a few words.
-fn verdict(judged: &Judged) -> String {
-    let description = match &judged.verdict {
+fn format_verdict(result: &CheckerResult) -> String {
+    let description = match &result.verdict {
         Verdict::Valid { vacuous: None } => "valid".to_owned(),
         Verdict::Valid { vacuous: Some(reason) } => format!("inconclusive, because {reason}"),
         Verdict::Unknown(cause) => format!("inconclusive, because it could not decide: {cause}"),
         Verdict::Invalid(evidence) => {
             let mut kinds: Vec<String> = Vec::new();
             for evidence in evidence {
-                let kind = words::clipped(&evidence.anomaly);
+                let kind = words::truncate(&evidence.anomaly);
                 if !kinds.contains(&kind) && kinds.len() < 6 {
                     kinds.push(kind);
                 }
             }
-            format!("invalid, {} ({})", words::count(evidence.len(), "violation"), words::listed(&kinds))
+            format!("invalid, {} ({})", words::count(evidence.len(), "violation"), words::format_list(&kinds))
         }
     };
-    format!("Checker {}: {description}.", judged.checker)
+    format!("Checker {}: {description}.", result.checker)
 }
 
 /// Room for the end of a process: what it was asked last, and why it ended.
-pub(super) const LONGEST_REASON: usize = 300;
+pub(super) const MAX_REASON_CHARS: usize = 300;
 
-fn stuck(stuck: &Stuck) -> String {
-    let last = stuck.last_answer_ms.map_or_else(
+fn describe_stuck_node(stuck: &Stuck) -> String {
+    let last_response = stuck.last_answer_ms.map_or_else(
         || "It never responded".to_owned(),
-        |ms| format!("It last responded at {}", words::at(Duration::from_millis(ms))),
+        |ms| format!("It last responded at {}", words::format_timestamp(Duration::from_millis(ms))),
     );
-    let reason = words::clipped_to(stuck.reason.trim_end(), LONGEST_REASON);
+    let reason = words::truncate_to(stuck.reason.trim_end(), MAX_REASON_CHARS);
     format!(
-        "Node {} failed to recover: it did not complete the final reads. {last}. The last request failed: {reason}.",
+        "Node {} failed to recover: it did not complete the final reads. {last_response}. The last request failed: {reason}.",
         stuck.node
     )
 }

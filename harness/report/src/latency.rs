@@ -6,127 +6,145 @@ use std::time::Duration;
 use maud::{Markup, html};
 use netsplit_checker::{Operation, Outcome};
 
-use super::axis::{Axis, LEFT, LINE, RIGHT};
+use super::axis::{Axis, LINE_HEIGHT, PLOT_LEFT, PLOT_RIGHT};
 use super::document::Block;
-use super::rates::{Buckets, CLASSES, PLOT, whole_run};
-use super::story::Story;
+use super::rates::{Buckets, OUTCOME_CLASSES, PLOT_HEIGHT, render_run_chart};
+use super::story::ReportContext;
 use super::table::captioned::CaptionedTable;
 use super::words;
 
-const MOST_DOTS: usize = 2500;
+const MAX_DOTS: usize = 2500;
 
 /// The quantiles that are drawn, in hundredths.
-const QUANTILES: [usize; 3] = [50, 95, 99];
+const PERCENTILES: [usize; 3] = [50, 95, 99];
 
 /// The figure and its numbers.
-pub(super) fn blocks(story: &Story<'_>) -> Vec<Block> {
-    let completed = story.operations.iter().filter(|operation| operation.completion.is_some()).count();
-    if completed == 0 {
+pub(super) fn blocks(story: &ReportContext<'_>) -> Vec<Block> {
+    let completed_count = story.operations.iter().filter(|operation| operation.completion.is_some()).count();
+    if completed_count == 0 {
         return Vec::new();
     }
-    let every = completed.div_ceil(MOST_DOTS).max(1);
+    let sample_stride = completed_count.div_ceil(MAX_DOTS).max(1);
     let mut caption =
         "Each dot is the latency of one operation, on a logarithmic scale. The lines show p50 (thick), p95 and \
          p99 (dashed) of the successful operations. The dot of an operation that timed out shows the timeout."
             .to_owned();
-    if every > 1 {
-        let _infallible = write!(caption, " The chart shows 1 in {every} operations.");
+    if sample_stride > 1 {
+        let _infallible = write!(caption, " The chart shows 1 in {sample_stride} operations.");
     }
-    let buckets = Buckets::of(story);
-    let figure = Block::Figure(drawn(story, &buckets, every), caption);
-    let numbers = Block::More("Latency as a table".to_owned(), vec![Block::Table(table(&buckets))]);
-    vec![Block::Part("Latency".to_owned(), vec![figure, numbers])]
+    let buckets = Buckets::new(story);
+    let figure = Block::Figure(render_chart(story, &buckets, sample_stride), caption);
+    let table_block = Block::Details("Latency as a table".to_owned(), vec![Block::Table(table(&buckets))]);
+    vec![Block::Subsection("Latency".to_owned(), vec![figure, table_block])]
 }
 
-fn took(operation: &Operation<'_>) -> Option<Duration> {
+fn operation_latency(operation: &Operation<'_>) -> Option<Duration> {
     Some(operation.completion?.time.saturating_sub(operation.invocation.time))
 }
 
 /// The quantiles of what was answered in each stretch of time that saw an answer (nearest rank).
 fn quantiles(buckets: &Buckets<'_, '_>) -> Vec<(Duration, [Duration; 3])> {
-    let each = buckets.each().filter_map(|(from, operations)| {
-        let answered = operations.iter().filter(|operation| matches!(operation.outcome(), Outcome::Ok(_)));
-        let mut times: Vec<Duration> = answered.filter_map(|operation| took(operation)).collect();
-        times.sort_unstable();
-        let last = times.len().checked_sub(1)?;
-        Some((from, QUANTILES.map(|percent| times[(times.len() * percent).div_ceil(100).saturating_sub(1).min(last)])))
+    let per_bucket = buckets.iter().filter_map(|(from, operations)| {
+        let ok_operations = operations.iter().filter(|operation| matches!(operation.outcome(), Outcome::Ok(_)));
+        let mut latencies: Vec<Duration> = ok_operations.filter_map(|operation| operation_latency(operation)).collect();
+        latencies.sort_unstable();
+        let last_index = latencies.len().checked_sub(1)?;
+        Some((
+            from,
+            PERCENTILES
+                .map(|percent| latencies[(latencies.len() * percent).div_ceil(100).saturating_sub(1).min(last_index)]),
+        ))
     });
-    each.collect()
+    per_bucket.collect()
 }
 
 fn table(buckets: &Buckets<'_, '_>) -> CaptionedTable {
     let mut table =
-        CaptionedTable::numbers("Latency of successful operations, by start time", &["from", "p50", "p95", "p99"]);
+        CaptionedTable::new_numeric("Latency of successful operations, by start time", &["from", "p50", "p95", "p99"]);
     for (from, quantiles) in quantiles(buckets) {
-        table.row(std::iter::once(words::at(from)).chain(quantiles.map(words::took)));
+        table.add_row(std::iter::once(words::format_timestamp(from)).chain(quantiles.map(words::format_millis)));
     }
     table
 }
 
-fn drawn(story: &Story<'_>, buckets: &Buckets<'_, '_>, every: usize) -> Markup {
-    let longest = story.operations.iter().filter_map(took).max().unwrap_or_default();
-    let decades = decades(longest);
+fn render_chart(story: &ReportContext<'_>, buckets: &Buckets<'_, '_>, sample_stride: usize) -> Markup {
+    let max_latency = story.operations.iter().filter_map(operation_latency).max().unwrap_or_default();
+    let decades = decade_count(max_latency);
     let axis = Axis::new(Duration::ZERO, story.end);
-    let top = 8 + axis.band_lines(story) * LINE;
-    let bottom = top + PLOT;
-    let y = |took: Duration| bottom - high(took, decades);
+    let top = 8 + axis.label_line_count(story) * LINE_HEIGHT;
+    let bottom = top + PLOT_HEIGHT;
+    let y = |latency: Duration| bottom - log_height(latency, decades);
     let quantiles = quantiles(buckets);
     let plot = html! {
         @for decade in 0..=decades {
-            @let y = bottom - PLOT * decade / decades;
-            line.grid x1=(LEFT) y1=(y) x2=(RIGHT) y2=(y) {}
-            text.lanelabel x="4" y=(y + 4) { (words::about(Duration::from_millis(10_u64.pow(u32::try_from(decade).expect("there are few decades"))))) }
+            @let y = bottom - PLOT_HEIGHT * decade / decades;
+            line.grid x1=(PLOT_LEFT) y1=(y) x2=(PLOT_RIGHT) y2=(y) {}
+            text.lanelabel x="4" y=(y + 4) { (words::format_duration(Duration::from_millis(10_u64.pow(u32::try_from(decade).expect("there are few decades"))))) }
         }
-        @for class in CLASSES { path class=(format!("dots {class}")) d=(dots(story, &axis, class, every, y)) {} }
-        @for (which, percent) in QUANTILES.iter().enumerate() {
-            path class=(format!("quantile p{percent}")) d=(line(&axis, buckets.width, &quantiles, which, y)) {}
+        @for class in OUTCOME_CLASSES { path class=(format!("dots {class}")) d=(dots_path(story, &axis, class, sample_stride, y)) {} }
+        @for (index, percent) in PERCENTILES.iter().enumerate() {
+            path class=(format!("quantile p{percent}")) d=(percentile_path(&axis, buckets.width, &quantiles, index, y)) {}
         }
     };
-    whole_run(story, &axis, bottom, "latency", "Latency over time", &plot)
+    render_run_chart(story, &axis, bottom, "latency", "Latency over time", &plot)
 }
 
 /// All dots of a class as one path of points: a tenth of the bytes that circles would take.
-fn dots(story: &Story<'_>, axis: &Axis, class: &str, every: usize, y: impl Fn(Duration) -> u64) -> String {
-    let completed = story.operations.iter().filter_map(|operation| Some((operation, took(operation)?)));
+fn dots_path(
+    story: &ReportContext<'_>,
+    axis: &Axis,
+    class: &str,
+    sample_stride: usize,
+    y: impl Fn(Duration) -> u64,
+) -> String {
+    let completed_operations =
+        story.operations.iter().filter_map(|operation| Some((operation, operation_latency(operation)?)));
     let mut path = String::new();
-    for (operation, took) in completed.step_by(every).filter(|(operation, _)| words::class(operation) == class) {
-        let _infallible = write!(path, "M{} {}h0", axis.x(operation.invocation.time), y(took));
+    for (operation, latency) in
+        completed_operations.step_by(sample_stride).filter(|(operation, _)| words::outcome_class(operation) == class)
+    {
+        let _infallible = write!(path, "M{} {}h0", axis.x(operation.invocation.time), y(latency));
     }
     path
 }
 
 /// A step for each stretch of time, and a gap where nothing was answered.
-fn line(
+fn percentile_path(
     axis: &Axis,
     width: Duration,
     quantiles: &[(Duration, [Duration; 3])],
-    which: usize,
+    percentile_index: usize,
     y: impl Fn(Duration) -> u64,
 ) -> String {
     let mut path = String::new();
-    let mut drawn_to = None;
+    let mut previous_end = None;
     for (from, quantiles) in quantiles {
-        let history_writer = if drawn_to == Some(*from) { 'L' } else { 'M' };
-        drawn_to = Some(*from + width);
-        let _infallible =
-            write!(path, "{history_writer}{} {}H{}", axis.x(*from), y(quantiles[which]), axis.x(*from + width));
+        let path_command = if previous_end == Some(*from) { 'L' } else { 'M' };
+        previous_end = Some(*from + width);
+        let _infallible = write!(
+            path,
+            "{path_command}{} {}H{}",
+            axis.x(*from),
+            y(quantiles[percentile_index]),
+            axis.x(*from + width)
+        );
     }
     path
 }
 
-/// How many powers of ten, from a millisecond on, hold `longest`.
-fn decades(longest: Duration) -> u64 {
-    (1..9).find(|&decade| longest.as_millis() <= 10_u128.pow(decade)).unwrap_or(9).into()
+/// How many powers of ten, from a millisecond on, hold `max_latency`.
+fn decade_count(max_latency: Duration) -> u64 {
+    (1..9).find(|&decade| max_latency.as_millis() <= 10_u128.pow(decade)).unwrap_or(9).into()
 }
 
 /// The logarithm by integer arithmetic, so that it is the same everywhere: linear between the powers of two.
-fn high(took: Duration, decades: u64) -> u64 {
-    let micros = took.as_micros().clamp(1000, 1_000_000_000_000);
+fn log_height(latency: Duration, decades: u64) -> u64 {
+    let micros = latency.as_micros().clamp(1000, 1_000_000_000_000);
     let scaled = micros * 1024 / 1000;
     let power = u64::from(scaled.ilog2()) - 10;
-    let within = u64::try_from((scaled << 10 >> (power + 10)) - 1024).expect("the fraction is below 1024");
+    let fraction = u64::try_from((scaled << 10 >> (power + 10)) - 1024).expect("the fraction is below 1024");
     // a power of ten is 3.3219 powers of two
-    ((power * 1024 + within) * PLOT / (decades * 3402)).min(PLOT)
+    ((power * 1024 + fraction) * PLOT_HEIGHT / (decades * 3402)).min(PLOT_HEIGHT)
 }
 
 #[cfg(test)]
@@ -134,9 +152,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_power_of_ten_is_as_high_as_the_others() {
-        let heights: Vec<u64> = [1, 10, 100, 1000].map(|millis| high(Duration::from_millis(millis), 3)).to_vec();
-        for (heights, ideal) in heights.iter().zip([0, PLOT / 3, 2 * PLOT / 3, PLOT]) {
+    fn powers_of_ten_are_evenly_spaced() {
+        let heights: Vec<u64> = [1, 10, 100, 1000].map(|millis| log_height(Duration::from_millis(millis), 3)).to_vec();
+        for (heights, ideal) in heights.iter().zip([0, PLOT_HEIGHT / 3, 2 * PLOT_HEIGHT / 3, PLOT_HEIGHT]) {
             assert!(heights.abs_diff(ideal) <= 2, "{heights} and {ideal}");
         }
     }

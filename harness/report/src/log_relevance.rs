@@ -10,14 +10,14 @@ use crate::plan::case::Case;
 use crate::recording::log;
 
 /// Beginnings of the words by which servers tell who leads.
-const OF_ROLES: &[&str] = &["elect", "failover", "leader", "master", "primary", "promot", "stepdown", "stepping"];
+const ROLE_PREFIXES: &[&str] = &["elect", "failover", "leader", "master", "primary", "promot", "stepdown", "stepping"];
 
 /// And of those by which they tell what went wrong, or what they gave up.
-const OF_TROUBLE: &[&str] =
+const ERROR_PREFIXES: &[&str] =
     &["corrupt", "discard", "err", "exception", "fail", "fatal", "lost", "panic", "rollback", "truncat", "warn", "wrn"];
 
 /// What a node says in the same words more often than this is nothing new.
-const REPEATS: usize = 3;
+const MAX_REPEATS: usize = 3;
 
 /// How much a line matters, the most first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -25,7 +25,7 @@ pub(super) enum Relevance {
     /// It is about who leads.
     Role,
     /// It is about something that went wrong.
-    Trouble,
+    Problem,
     /// Any other. So are all lines of nodes that are no programs: these log only what matters.
     Other,
     /// The same was logged before anything had happened: a banner, a setting.
@@ -33,79 +33,85 @@ pub(super) enum Relevance {
 }
 
 /// A line as a report shows it.
-pub(super) struct Ranked<'l> {
+pub(super) struct RankedLine<'l> {
     pub(super) line: log::Line<'l>,
-    /// See [`program_log::shown`].
+    /// See [`program_log::format_line`].
     pub(super) text: Cow<'l, str>,
     pub(super) relevance: Relevance,
 }
 
-/// The lines of `log` whose time `is_wanted`.
-pub(super) fn lines<'l>(case: &Case, log: &'l str, is_wanted: impl Fn(Duration) -> bool) -> Vec<Ranked<'l>> {
+/// The lines of `log` whose time `should_include`.
+pub(super) fn ranked_lines<'l>(
+    case: &Case,
+    log: &'l str,
+    should_include: impl Fn(Duration) -> bool,
+) -> Vec<RankedLine<'l>> {
     let is_unstructured = case.settings().has_unstructured_logs;
     let start = Duration::from_millis(case.start_ms);
-    let at_the_start = log::lines(log).filter(|line| is_unstructured && line.at < start);
-    let routine: BTreeSet<String> = at_the_start.map(|line| shape(&program_log::shown(case, line.text))).collect();
-    let mut times: BTreeMap<(&str, String), usize> = BTreeMap::new();
-    let ranked = log::lines(log).filter(|line| is_wanted(line.at)).map(|line| {
-        let text = program_log::shown(case, line.text);
+    let startup_lines = log::lines(log).filter(|line| is_unstructured && line.at < start);
+    let startup_patterns: BTreeSet<String> =
+        startup_lines.map(|line| line_pattern(&program_log::format_line(case, line.text))).collect();
+    let mut occurrences: BTreeMap<(&str, String), usize> = BTreeMap::new();
+    let entries = log::lines(log).filter(|line| should_include(line.at)).map(|line| {
+        let text = program_log::format_line(case, line.text);
         if !is_unstructured {
-            return Ranked { line, text, relevance: Relevance::Other };
+            return RankedLine { line, text, relevance: Relevance::Other };
         }
-        let shape = shape(&text);
-        let is_routine = routine.contains(&shape);
-        let times = times.entry((line.host, shape)).or_default();
-        *times += 1;
-        let relevance = match (*times <= REPEATS, is_routine) {
+        let pattern = line_pattern(&text);
+        let is_routine = startup_patterns.contains(&pattern);
+        let occurrences = occurrences.entry((line.host, pattern)).or_default();
+        *occurrences += 1;
+        let relevance = match (*occurrences <= MAX_REPEATS, is_routine) {
             // The first election is told in the words of all later ones.
-            (true, _) if has_one_of(OF_ROLES, &text) => Relevance::Role,
+            (true, _) if has_word_with_prefix(ROLE_PREFIXES, &text) => Relevance::Role,
             (_, true) => Relevance::Routine,
-            (true, false) if has_one_of(OF_TROUBLE, &text) => Relevance::Trouble,
+            (true, false) if has_word_with_prefix(ERROR_PREFIXES, &text) => Relevance::Problem,
             (_, false) => Relevance::Other,
         };
-        Ranked { line, text, relevance }
+        RankedLine { line, text, relevance }
     });
-    ranked.collect()
+    entries.collect()
 }
 
 /// A line without what differs from one time to the next: its words that have no digit.
-fn shape(text: &str) -> String {
+fn line_pattern(text: &str) -> String {
     text.split_whitespace().filter(|word| !word.contains(|c: char| c.is_ascii_digit())).collect::<Vec<_>>().join(" ")
 }
 
-fn has_one_of(beginnings: &[&str], text: &str) -> bool {
+fn has_word_with_prefix(prefixes: &[&str], text: &str) -> bool {
     let text = text.to_ascii_lowercase();
     let mut words = text.split(|c: char| !c.is_ascii_alphabetic());
-    words.any(|word| beginnings.iter().any(|beginning| word.starts_with(beginning)))
+    words.any(|word| prefixes.iter().any(|prefix| word.starts_with(prefix)))
 }
 
 #[cfg(test)]
 mod tests {
-    use super::Relevance::{Other, Role, Routine, Trouble};
+    use super::Relevance::{Other, Problem, Role, Routine};
     use super::*;
     use crate::plan::Config;
     use crate::registry::Registry;
-    use netsplit_programs::cluster::ready_made::READY_MADE;
+    use netsplit_programs::cluster::ready_made::BUILT_IN_CLUSTERS;
 
     #[test]
-    fn an_election_comes_before_complaints_and_a_banner_last() {
-        let registry = Registry::builtin().with_cluster(&READY_MADE[0].cluster());
-        let case = Case::draw(1, &Config::first_of(&registry).expect("the server has a workload"), &registry);
+    fn ranks_elections_above_errors_and_banners_last() {
+        let registry = Registry::builtin().with_cluster(&BUILT_IN_CLUSTERS[0].cluster());
+        let case =
+            Case::generate(1, &Config::for_first_system(&registry).expect("the server has a workload"), &registry);
         let case = case.expect("the config is valid");
-        let at_the_start = ["Version: 2.1, id a81f", "warning: no swap", "became leader at term 1"];
-        let later = [
+        let startup_lines = ["Version: 2.1, id a81f", "warning: no swap", "became leader at term 1"];
+        let later_lines = [
             ("Version: 2.1, id 07c3", Routine),
             ("warning: no swap", Routine),
-            ("failed to reach n2, try 1", Trouble),
-            ("failed to reach n2, try 2", Trouble),
-            ("failed to reach n2, try 3", Trouble),
+            ("failed to reach n2, try 1", Problem),
+            ("failed to reach n2, try 2", Problem),
+            ("failed to reach n2, try 3", Problem),
             ("failed to reach n2, try 4", Other),
             ("SELECT by the postmaster", Other),
             ("became leader at term 2", Role),
         ];
-        let first = at_the_start.map(|text| format!("    0.001s n1  INFO {text}\n"));
-        let log = first.concat() + &later.map(|(text, _)| format!("   20.000s n1  INFO {text}\n")).concat();
-        let ranked = lines(&case, &log, |at| at > Duration::from_secs(1));
-        assert_eq!(ranked.iter().map(|one| (&*one.text, one.relevance)).collect::<Vec<_>>(), later);
+        let startup_log = startup_lines.map(|text| format!("    0.001s n1  INFO {text}\n"));
+        let log = startup_log.concat() + &later_lines.map(|(text, _)| format!("   20.000s n1  INFO {text}\n")).concat();
+        let entries = ranked_lines(&case, &log, |at| at > Duration::from_secs(1));
+        assert_eq!(entries.iter().map(|entry| (&*entry.text, entry.relevance)).collect::<Vec<_>>(), later_lines);
     }
 }

@@ -3,33 +3,33 @@
 use netsplit_checker::escape::is_unprintable;
 
 use super::document::{Block, Section};
-use super::story::Story;
+use super::story::ReportContext;
 use super::table::captioned::CaptionedTable;
 use super::{headline, outline, summary};
 use crate::untrusted;
 
 /// The whole text.
-pub(super) fn markdown(story: &Story<'_>) -> String {
-    let mut out = Text::default();
-    out.line(&format!("# {}", escaped(&headline::heading(story))));
-    out.line(&format!("**{}** · {}", headline::badge(story).1, escaped(&story.run())));
-    let line = |(label, line): summary::Line| match (label == summary::CODE).then(|| summary::code_url(story)) {
+pub(super) fn markdown(story: &ReportContext<'_>) -> String {
+    let mut out = MarkdownWriter::default();
+    out.paragraph(&format!("# {}", escaped(&headline::heading(story))));
+    out.paragraph(&format!("**{}** · {}", headline::badge(story).1, escaped(&story.run_label())));
+    let line = |(label, line): summary::Line| match (label == summary::CODE_LABEL).then(|| summary::code_url(story)) {
         Some(Some(url)) => format!("- **{label}**: [{}]({url})", escaped(&line)),
         _ => format!("- **{label}**: {}", escaped(&line)),
     };
-    out.line(&summary::lines(story).into_iter().map(line).collect::<Vec<_>>().join("\n"));
+    out.paragraph(&summary::lines(story).into_iter().map(line).collect::<Vec<_>>().join("\n"));
     for chapter in outline::chapters(story) {
-        out.line(&format!("## {}", chapter.title));
+        out.paragraph(&format!("## {}", chapter.title));
         if chapter.is_folded {
             let titles: Vec<&str> = chapter.sections.iter().map(|section| section.title.as_str()).collect();
-            out.fold(&titles.join(" · "));
+            out.open_details(&titles.join(" · "));
         }
         for Section { title, blocks, .. } in &chapter.sections {
-            out.line(&format!("### {}", escaped(title)));
+            out.paragraph(&format!("### {}", escaped(title)));
             out.blocks(blocks);
         }
         if chapter.is_folded {
-            out.line("</details>");
+            out.paragraph("</details>");
         }
     }
     out.0
@@ -37,10 +37,10 @@ pub(super) fn markdown(story: &Story<'_>) -> String {
 
 /// Paragraphs with an empty line between them.
 #[derive(Default)]
-struct Text(String);
+struct MarkdownWriter(String);
 
-impl Text {
-    fn line(&mut self, text: &str) {
+impl MarkdownWriter {
+    fn paragraph(&mut self, text: &str) {
         if !text.is_empty() {
             self.0.push_str(text);
             self.0.push_str("\n\n");
@@ -48,8 +48,8 @@ impl Text {
     }
 
     /// Opens a `details` element. The caller closes it.
-    fn fold(&mut self, summary: &str) {
-        self.line(&format!("<details><summary>{}</summary>", escaped(summary)));
+    fn open_details(&mut self, summary: &str) {
+        self.paragraph(&format!("<details><summary>{}</summary>", escaped(summary)));
     }
 
     fn blocks(&mut self, blocks: &[Block]) {
@@ -60,55 +60,56 @@ impl Text {
 
     fn block(&mut self, block: &Block) {
         match block {
-            Block::Text(text) | Block::Note(text) => self.line(&escaped(text)),
+            Block::Text(text) | Block::Note(text) => self.paragraph(&escaped(text)),
             Block::List(items) => self.list(items),
             Block::Steps(steps) => {
-                let numbered = steps.iter().enumerate().map(|(at, step)| format!("{}. {}", at + 1, escaped(step)));
-                self.line(&numbered.collect::<Vec<_>>().join("\n"));
+                let numbered_lines =
+                    steps.iter().enumerate().map(|(index, step)| format!("{}. {}", index + 1, escaped(step)));
+                self.paragraph(&numbered_lines.collect::<Vec<_>>().join("\n"));
             }
             Block::Tiles(tiles) => {
                 let description =
                     tiles.iter().map(|tile| format!("{} **{}**", escaped(&tile.name), escaped(&tile.value)));
-                self.line(&description.collect::<Vec<_>>().join(" · "));
+                self.paragraph(&description.collect::<Vec<_>>().join(" · "));
             }
             Block::Table(table) => self.table(table),
             // its numbers are in a table beside it
             Block::Figure(..) => {}
             Block::Command(command) => {
-                let command = untrusted::escaped(command);
-                let indented: Vec<String> = command.lines().map(|line| format!("    {line}")).collect();
-                self.line(&indented.join("\n"));
+                let command = untrusted::escape_for_terminal(command);
+                let indented_lines: Vec<String> = command.lines().map(|line| format!("    {line}")).collect();
+                self.paragraph(&indented_lines.join("\n"));
             }
-            Block::Link(what, url) => self.line(&format!("[{what}]({url})")),
+            Block::Link(label, url) => self.paragraph(&format!("[{label}]({url})")),
             Block::Terms(terms) => {
                 let lines: Vec<String> = terms.iter().map(|(term, meaning)| format!("{term}: {meaning}")).collect();
                 self.list(&lines);
             }
-            Block::Part(title, blocks) => {
-                self.line(&format!("#### {}", escaped(title)));
+            Block::Subsection(title, blocks) => {
+                self.paragraph(&format!("#### {}", escaped(title)));
                 self.blocks(blocks);
             }
-            Block::More(title, blocks) | Block::Long(title, blocks) => {
-                self.fold(title);
+            Block::Details(title, blocks) | Block::LongDetails(title, blocks) => {
+                self.open_details(title);
                 self.blocks(blocks);
-                self.line("</details>");
+                self.paragraph("</details>");
             }
-            Block::About(_, blocks) => self.blocks(blocks),
+            Block::Scoped(_, blocks) => self.blocks(blocks),
         }
     }
 
     fn list<S: AsRef<str>>(&mut self, items: &[S]) {
         let lines: Vec<String> = items.iter().map(|item| format!("- {}", escaped(item.as_ref()))).collect();
-        self.line(&lines.join("\n"));
+        self.paragraph(&lines.join("\n"));
     }
 
     fn table(&mut self, table: &CaptionedTable) {
         if table.is_empty() {
             return;
         }
-        self.line(&format!("**{}**", escaped(&table.caption)));
-        self.line(table.cells().map_cells(escaped).raw_markdown(table.is_numbers).trim_end());
-        self.line(&table.note().unwrap_or_default());
+        self.paragraph(&format!("**{}**", escaped(&table.caption)));
+        self.paragraph(table.cells().map_cells(escaped).raw_markdown(table.is_numeric).trim_end());
+        self.paragraph(&table.omission_note().unwrap_or_default());
     }
 }
 

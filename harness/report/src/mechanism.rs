@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 
 use netsplit_runtime::catalog::DeliberateBug;
-use netsplit_runtime::system::story::Failure;
+use netsplit_runtime::system::description::Failure;
 
 use super::document::{Block, Section};
-use super::story::Story;
-use super::{beyond, remedy, step_conditions};
+use super::story::ReportContext;
+use super::{fixes, step_conditions, unclaimed_faults};
 use crate::judge::Overall;
 
 /// A way from the rules of a system to what its run shows.
@@ -19,26 +19,26 @@ pub(super) struct Cause {
 }
 
 /// The part; `None` for a system that has no story.
-pub(super) fn section(story: &Story<'_>) -> Option<Section> {
+pub(super) fn section(story: &ReportContext<'_>) -> Option<Section> {
     let system = story.case.system;
-    let known = &system.story;
-    if known.mechanism.is_empty() {
+    let description = &system.story;
+    if description.mechanism.is_empty() {
         return None;
     }
-    let mut blocks = vec![Block::Text(known.mechanism.to_owned())];
-    let witness = story.witness();
-    match (cause(story), witness) {
+    let mut blocks = vec![Block::Text(description.mechanism.to_owned())];
+    let counterexample = story.counterexample();
+    match (find_cause(story), counterexample) {
         (Some(cause), _) => {
             blocks.push(Block::Text(
                 "This failure typically occurs as follows. The details of this run may differ.".to_owned(),
             ));
             blocks.push(Block::Steps(cause.steps));
-            blocks.push(Block::Part("How to fix it".to_owned(), remedy::blocks(story, cause.failure)));
+            blocks.push(Block::Subsection("How to fix it".to_owned(), fixes::blocks(story, cause.failure)));
         }
-        (None, None) => return Some(without_a_witness(story, blocks)),
+        (None, None) => return Some(design_section(story, blocks)),
         (None, Some(_)) if deliberate_bug(story).is_some() => {
-            let fix = known.failures.first().map(|failure| remedy::blocks(story, failure));
-            blocks.extend(fix.map(|fix| Block::Part("How to fix it".to_owned(), fix)));
+            let fix = description.failures.first().map(|failure| fixes::blocks(story, failure));
+            blocks.extend(fix.map(|fix| Block::Subsection("How to fix it".to_owned(), fix)));
         }
         (None, Some((_, evidence))) => blocks.push(Block::Note(format!(
             "No known failure mode of {} explains `{}` with the faults of this run. This may be a bug in the \
@@ -50,50 +50,52 @@ pub(super) fn section(story: &Story<'_>) -> Option<Section> {
 }
 
 /// The first way that needs no fault but those of the run, if there is one.
-pub(super) fn cause(story: &Story<'_>) -> Option<Cause> {
-    let mut happened: BTreeSet<&str> = story.case.schedule.iter().map(|step| step.fault.family()).collect();
+pub(super) fn find_cause(story: &ReportContext<'_>) -> Option<Cause> {
+    let mut injected_families: BTreeSet<&str> = story.case.schedule.iter().map(|step| step.fault.family()).collect();
     if !story.case.dead.is_empty() {
-        happened.insert("crash");
+        injected_families.insert("crash");
     }
-    ways(story).into_iter().find_map(|failure| {
-        let steps = failure.steps.iter().map(|step| step_conditions::select(step, &happened).map(str::to_owned));
+    candidate_failures(story).into_iter().find_map(|failure| {
+        let steps =
+            failure.steps.iter().map(|step| step_conditions::select(step, &injected_families).map(str::to_owned));
         Some(Cause { failure, steps: steps.collect::<Option<Vec<String>>>()? })
     })
 }
 
 /// Returns the deliberate bug of a buggy variant whose run has a violation.
-pub(super) fn deliberate_bug(story: &Story<'_>) -> Option<&'static DeliberateBug> {
+pub(super) fn deliberate_bug(story: &ReportContext<'_>) -> Option<&'static DeliberateBug> {
     let system = story.case.system;
     let is_buggy = system.claims.iter().any(|claim| claim.weakened);
     // Duplicated requests explain a violation without the bug.
-    let applies = is_buggy && story.witness().is_some() && beyond::second_copies(story).is_none();
-    DeliberateBug::of(system.name).filter(|_| applies)
+    let applies =
+        is_buggy && story.counterexample().is_some() && unclaimed_faults::duplication_failure(story).is_none();
+    DeliberateBug::for_system(system.name).filter(|_| applies)
 }
 
 /// All ways that are described, the likeliest first.
-fn ways(story: &Story<'_>) -> Vec<&'static Failure> {
-    let beyond = beyond::describe(story);
-    let Some((_, evidence)) = story.witness() else {
+fn candidate_failures(story: &ReportContext<'_>) -> Vec<&'static Failure> {
+    let generic_failures = unclaimed_faults::matching_failures(story);
+    let Some((_, evidence)) = story.counterexample() else {
         // Nothing contradicts what was promised; nodes may have failed to come back all the same.
-        return if story.results.overall == Overall::Liveness { beyond } else { Vec::new() };
+        return if story.results.overall == Overall::Liveness { generic_failures } else { Vec::new() };
     };
     let system = story.case.system;
-    let own = system.story.explaining(&evidence.anomaly);
-    let copies = beyond::second_copies(story).into_iter();
+    let system_failures = system.story.explanations(&evidence.anomaly);
+    let duplication_failures = unclaimed_faults::duplication_failure(story).into_iter();
     // What a weakened variant shows comes of the rule that it leaves out.
     if system.claims.iter().any(|claim| claim.weakened) {
-        copies.chain(own).chain(beyond).collect()
+        duplication_failures.chain(system_failures).chain(generic_failures).collect()
     } else {
-        copies.chain(beyond).chain(own).collect()
+        duplication_failures.chain(generic_failures).chain(system_failures).collect()
     }
 }
 
 /// What holds a system up, where nothing went wrong.
-fn without_a_witness(story: &Story<'_>, mut blocks: Vec<Block>) -> Section {
-    let is_weakened = story.case.promised().weakened;
-    let held = story.results.overall == Overall::Valid && !is_weakened;
-    let title = if held { "Why the guarantee held" } else { "How the system works" };
-    if is_weakened {
+fn design_section(story: &ReportContext<'_>, mut blocks: Vec<Block>) -> Section {
+    let is_buggy = story.case.applicable_claim().weakened;
+    let guarantee_held = story.results.overall == Overall::Valid && !is_buggy;
+    let title = if guarantee_held { "Why the guarantee held" } else { "How the system works" };
+    if is_buggy {
         blocks.push(Block::Text("This variant has a deliberate bug, but this seed did not trigger it.".to_owned()));
     }
     blocks.push(Block::Text(format!("Trade-off: this design gives up {}.", story.case.system.gives_up)));

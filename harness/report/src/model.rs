@@ -4,31 +4,32 @@ use netsplit_runtime::system::Level;
 
 use super::document::{Block, Section};
 use super::guarantee::Guarantee;
-use super::story::Story;
+use super::story::ReportContext;
 use super::words;
 
 /// The page that has them all.
-pub(super) const MODELS: &str = "https://jepsen.io/consistency";
+pub(super) const MODELS_URL: &str = "https://jepsen.io/consistency";
 
 /// What keeps one of these models keeps those after it, too.
-const SINGLE_OBJECTS: [Level; 4] = [Level::Linearizable, Level::Sequential, Level::Causal, Level::Fifo];
+const MODEL_HIERARCHY: [Level; 4] = [Level::Linearizable, Level::Sequential, Level::Causal, Level::Fifo];
 
 /// The part; `None` where no model is judged.
-pub(super) fn section(story: &Story<'_>) -> Option<Section> {
-    let level = Guarantee::of(story).level?;
+pub(super) fn section(story: &ReportContext<'_>) -> Option<Section> {
+    let level = Guarantee::for_run(story).level?;
     let name = name(level);
-    let place = SINGLE_OBJECTS.iter().position(|known| *known == level);
-    let weaker = place.map_or(&[][..], |place| &SINGLE_OBJECTS[place + 1..]);
-    let stronger = place.map_or(&[][..], |place| &SINGLE_OBJECTS[..place]);
-    let listed = |levels: &[Level]| words::listed(&levels.iter().copied().map(self::name).collect::<Vec<_>>());
-    let mut lines = vec![format!("{}.", meaning(level))];
+    let rank = MODEL_HIERARCHY.iter().position(|candidate| *candidate == level);
+    let weaker = rank.map_or(&[][..], |rank| &MODEL_HIERARCHY[rank + 1..]);
+    let stronger = rank.map_or(&[][..], |rank| &MODEL_HIERARCHY[..rank]);
+    let format_names =
+        |levels: &[Level]| words::format_list(&levels.iter().copied().map(self::name).collect::<Vec<_>>());
+    let mut lines = vec![format!("{}.", definition(level))];
     if !weaker.is_empty() {
-        lines.push(format!("It implies {}.", listed(weaker)));
+        lines.push(format!("It implies {}.", format_names(weaker)));
     }
     if !stronger.is_empty() {
-        lines.push(format!("Stronger models: {}.", listed(stronger)));
+        lines.push(format!("Stronger models: {}.", format_names(stronger)));
     }
-    lines.extend(beside(level).map(str::to_owned));
+    lines.extend(comparison_note(level).map(str::to_owned));
     let blocks = vec![Block::List(lines), Block::Link("Consistency models at jepsen.io", url(level))];
     Some(Section::new("model", format!("Consistency model: {name}"), blocks).folded())
 }
@@ -47,7 +48,7 @@ pub(super) fn name(level: Level) -> &'static str {
 }
 
 /// Defines a consistency model in one sentence, without the final period.
-pub(super) fn meaning(level: Level) -> &'static str {
+pub(super) fn definition(level: Level) -> &'static str {
     match level {
         Level::Linearizable => {
             "Operations behave as if they ran one at a time on a single copy of the data, and each sees every write \
@@ -67,7 +68,7 @@ pub(super) fn meaning(level: Level) -> &'static str {
 }
 
 /// Where a model stands that has no place in that row.
-fn beside(level: Level) -> Option<&'static str> {
+fn comparison_note(level: Level) -> Option<&'static str> {
     match level {
         Level::Linearizable | Level::Sequential | Level::Causal | Level::Fifo => None,
         Level::Timeline => Some("Sequential consistency is stronger, and eventual consistency is weaker."),
@@ -88,6 +89,6 @@ fn url(level: Level) -> &'static str {
         Level::Causal => "https://jepsen.io/consistency/models/causal",
         Level::Serializable => "https://jepsen.io/consistency/models/serializable",
         Level::Fifo => "https://jepsen.io/consistency/models/pram",
-        Level::Timeline | Level::Eventual => MODELS,
+        Level::Timeline | Level::Eventual => MODELS_URL,
     }
 }

@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use netsplit_runtime::node::REDIS;
-use netsplit_runtime::node::monitor::states::Says;
+use netsplit_runtime::node::monitor::states::StateChange;
 
-use super::story::Story;
+use super::story::ReportContext;
 use super::words;
 
 /// What the columns say; one in which no node ever says anything is left out.
@@ -24,55 +24,57 @@ pub(super) struct States {
 
 /// What is known of a node while its states are read.
 #[derive(Default)]
-struct Known<'r> {
+struct CurrentState<'r> {
     role: &'r str,
-    holds: BTreeMap<&'r str, &'r str>,
+    stored_values: BTreeMap<&'r str, &'r str>,
 }
 
-pub(super) fn at(story: &Story<'_>, names: &BTreeSet<String>, moments: &[Duration]) -> States {
+pub(super) fn states_at(story: &ReportContext<'_>, names: &BTreeSet<String>, times: &[Duration]) -> States {
     let nodes = story.case.nodes.iter().map(String::as_str);
     let redis = story.case.system.redis.map(|_| REDIS);
     let mut nodes: Vec<(String, Vec<Change>)> =
-        nodes.chain(redis).map(|node| (node.to_owned(), changes(story, node, names, moments))).collect();
-    let says =
+        nodes.chain(redis).map(|node| (node.to_owned(), state_changes(story, node, names, times))).collect();
+    let has_content =
         |column: usize| nodes.iter().flat_map(|(_, changes)| changes).any(|(_, texts)| !texts[column].is_empty());
-    let kept: Vec<usize> = (0..COLUMNS.len()).filter(|column| says(*column)).collect();
+    let used_columns: Vec<usize> = (0..COLUMNS.len()).filter(|column| has_content(*column)).collect();
     for (_, texts) in nodes.iter_mut().flat_map(|(_, changes)| changes) {
-        *texts = kept.iter().map(|column| std::mem::take(&mut texts[*column])).collect();
+        *texts = used_columns.iter().map(|column| std::mem::take(&mut texts[*column])).collect();
     }
-    States { headings: kept.iter().map(|column| COLUMNS[*column]).collect(), nodes }
+    States { headings: used_columns.iter().map(|column| COLUMNS[*column]).collect(), nodes }
 }
 
-fn changes(story: &Story<'_>, node: &str, names: &BTreeSet<String>, moments: &[Duration]) -> Vec<Change> {
+fn state_changes(story: &ReportContext<'_>, node: &str, names: &BTreeSet<String>, times: &[Duration]) -> Vec<Change> {
     let mut states = story.states().iter().filter(|state| *state.node == *node).peekable();
-    let mut known = Known::default();
+    let mut current_state = CurrentState::default();
     let mut changes: Vec<Change> = Vec::new();
-    for (number, moment) in moments.iter().enumerate() {
-        while let Some(state) = states.next_if(|state| state.at <= *moment) {
+    for (index, time) in times.iter().enumerate() {
+        while let Some(state) = states.next_if(|state| state.at <= *time) {
             match &state.says {
-                Says::Nothing => known = Known::default(),
-                Says::Role(role) => known.role = role,
-                Says::Holds(key, Some(value)) if is_named(names, key) => _ = known.holds.insert(key, value),
-                Says::Holds(key, _) => _ = known.holds.remove(key.as_str()),
+                StateChange::Nothing => current_state = CurrentState::default(),
+                StateChange::Role(role) => current_state.role = role,
+                StateChange::Holds(key, Some(value)) if is_relevant_key(names, key) => {
+                    _ = current_state.stored_values.insert(key, value)
+                }
+                StateChange::Holds(key, _) => _ = current_state.stored_values.remove(key.as_str()),
             }
         }
-        let texts = vec![known.role.to_owned(), in_words(&known.holds)];
-        if changes.last().is_none_or(|(_, before)| *before != texts) {
-            changes.push((number, texts));
+        let texts = vec![current_state.role.to_owned(), format_values(&current_state.stored_values)];
+        if changes.last().is_none_or(|(_, previous_texts)| *previous_texts != texts) {
+            changes.push((index, texts));
         }
     }
     changes
 }
 
 /// Whether a key is that of an object, or one that Redis has for it, such as `redirects:a`.
-fn is_named(names: &BTreeSet<String>, key: &str) -> bool {
+fn is_relevant_key(names: &BTreeSet<String>, key: &str) -> bool {
     names.contains(key) || key.split_once(':').is_some_and(|(_, name)| names.contains(name))
 }
 
-fn in_words(holds: &BTreeMap<&str, &str>) -> String {
-    let said = |(key, value): (&&str, &&str)| match holds.len() {
-        1 => words::clipped(&words::without_hosts(value)),
-        _ => format!("{key}: {}", words::clipped(&words::without_hosts(value))),
+fn format_values(stored_values: &BTreeMap<&str, &str>) -> String {
+    let format_entry = |(key, value): (&&str, &&str)| match stored_values.len() {
+        1 => words::truncate(&words::strip_url_hosts(value)),
+        _ => format!("{key}: {}", words::truncate(&words::strip_url_hosts(value))),
     };
-    holds.iter().map(said).collect::<Vec<String>>().join("; ")
+    stored_values.iter().map(format_entry).collect::<Vec<String>>().join("; ")
 }

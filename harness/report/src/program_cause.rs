@@ -10,11 +10,11 @@ use netsplit_checker::{Evidence, Operation};
 use netsplit_nemesis::{CLIENTS, Step};
 use netsplit_runtime::net::message_log::{Message, MessageEvent};
 
-use super::story::{Fault, Story};
+use super::story::{Fault, ReportContext};
 use super::{flights, program_log, words};
 use crate::judge::crashes;
 use crate::judge::stack_trace::StackTrace;
-use crate::recording::mistakes::CRASHED;
+use crate::recording::node_errors::CRASHED;
 use crate::recording::{Mistake, log};
 
 /// The maximum number of faults that the line describes.
@@ -27,13 +27,13 @@ const MAX_OPERATIONS: usize = 4;
 const MAX_QUOTE_CHARS: usize = 160;
 
 /// Lowercase phrases with which a node of a built-in server logs that it has become the leader itself.
-const OWN_LEADERSHIP: &[&str] = &["became leader", "entering leader state", "transition to primary complete"];
+const BECAME_LEADER_PHRASES: &[&str] = &["became leader", "entering leader state", "transition to primary complete"];
 
 /// Other lowercase phrases with which common servers log a change of leader.
-const LEADER_CHANGES: &[&str] = &["+switch-master", "failover election won", "selected new timeline"];
+const LEADER_CHANGE_PHRASES: &[&str] = &["+switch-master", "failover election won", "selected new timeline"];
 
 /// Lowercase phrases with which programs log that a request timed out or is retried.
-const RETRIES: &[&str] = &["timed out", "retry"];
+const RETRY_PHRASES: &[&str] = &["timed out", "retry"];
 
 /// The key in a fault's `hits` for the data that a power loss discarded.
 const UNSYNCED_BYTES: &str = "unsynced bytes lost";
@@ -42,9 +42,9 @@ const UNSYNCED_BYTES: &str = "unsynced bytes lost";
 type Fact = (Duration, String);
 
 /// Returns the line. Returns `None` for a simulated system, or if the recording shows nothing beyond the violation itself.
-pub(super) fn sentence(story: &Story<'_>) -> Option<String> {
-    let (_, evidence) = story.witness().filter(|_| !story.case.settings().has_known_design)?;
-    let mut facts = if evidence.anomaly == CRASHED { crash(story)? } else { violation(story, evidence)? };
+pub(super) fn cause_line(story: &ReportContext<'_>) -> Option<String> {
+    let (_, evidence) = story.counterexample().filter(|_| !story.case.settings().has_known_design)?;
+    let mut facts = if evidence.anomaly == CRASHED { crash_facts(story)? } else { violation_facts(story, evidence)? };
     facts.sort_by_key(|(at, _)| *at);
     Some(facts.into_iter().map(|(_, sentence)| sentence).collect::<Vec<_>>().join(" "))
 }
@@ -55,25 +55,28 @@ pub(super) fn is_lost_until_end(evidence: &Evidence) -> bool {
 }
 
 /// Describes the last fault before the first crash, and the place in the code where the program failed.
-fn crash(story: &Story<'_>) -> Option<Vec<Fact>> {
-    let noted = story.recording.mistakes.iter().find(|mistake| mistake.kind == CRASHED).cloned();
-    let Mistake { node, at, .. } = noted.or_else(|| crashes::of(story.case, story.recording).into_iter().next())?;
+fn crash_facts(story: &ReportContext<'_>) -> Option<Vec<Fact>> {
+    let recorded_crash = story.recording.mistakes.iter().find(|mistake| mistake.kind == CRASHED).cloned();
+    let Mistake { node, at, .. } =
+        recorded_crash.or_else(|| crashes::find(story.case, story.recording).into_iter().next())?;
     let StackTrace { exception, location, .. } = StackTrace::before_exit(&story.recording.log, &node, at)?;
     let location = location.map(|frame| format!(" The innermost stack frame is `{}`.", quote(&frame)));
-    let thrown = format!("{node} printed `{}` and exited at {}.", quote(&exception), words::at(at));
+    let exit_sentence =
+        format!("{node} printed `{}` and exited at {}.", quote(&exception), words::format_timestamp(at));
     let last_fault = story.faults().filter(|fault| fault.effective && fault.from <= at).max_by_key(|fault| fault.from);
     let last_fault = last_fault.and_then(|fault| describe_fault(story, &fault, &[&node]));
-    Some(last_fault.into_iter().chain([(at, thrown + &location.unwrap_or_default())]).collect())
+    Some(last_fault.into_iter().chain([(at, exit_sentence + &location.unwrap_or_default())]).collect())
 }
 
 /// Describes where the operations of a counterexample ran, and what happened to the nodes in the meantime.
-fn violation(story: &Story<'_>, evidence: &Evidence) -> Option<Vec<Fact>> {
-    let all: Vec<&Operation<'_>> = evidence.operations.iter().filter_map(|&index| story.operation(index)).collect();
-    let pair = write_and_read(evidence, &all);
-    let mut operations = pair.map_or(all, Vec::from);
-    operations.retain(|operation| words::class(operation) == "ok");
+fn violation_facts(story: &ReportContext<'_>, evidence: &Evidence) -> Option<Vec<Fact>> {
+    let evidence_operations: Vec<&Operation<'_>> =
+        evidence.operations.iter().filter_map(|&index| story.operation(index)).collect();
+    let pair = write_and_read(evidence, &evidence_operations);
+    let mut operations = pair.map_or(evidence_operations, Vec::from);
+    operations.retain(|operation| words::outcome_class(operation) == "ok");
     let from = operations.iter().map(|operation| operation.invocation.time).min()?;
-    let last_end = operations.iter().map(|operation| story.ends(operation)).max()?;
+    let last_end = operations.iter().map(|operation| story.end_time(operation)).max()?;
     let to = if is_lost_until_end(evidence) { story.end } else { last_end };
     let nodes: Vec<&str> = operations.iter().filter_map(|operation| operation.invocation.node.as_deref()).collect();
 
@@ -90,87 +93,89 @@ fn violation(story: &Story<'_>, evidence: &Evidence) -> Option<Vec<Fact>> {
     if let Some(next) = faults.get(MAX_FAULTS) {
         facts.push((next.from, format!("{} followed.", words::count(faults.len() - MAX_FAULTS, "more fault"))));
     }
-    let since = faults.iter().map(|fault| fault.from).fold(from, Duration::min);
-    let change = leader_change(story, since, to);
-    let leader = last_leader(story, since).filter(|_| change.is_none());
+    let window_start = faults.iter().map(|fault| fault.from).fold(from, Duration::min);
+    let change = leader_change(story, window_start, to);
+    let leader = last_leader(story, window_start).filter(|_| change.is_none());
     facts.extend(change);
-    facts.extend(
-        leader.map(|(at, node)| (at, format!("{node} logged at {} that it had become the leader.", words::at(at)))),
-    );
+    facts.extend(leader.map(|(at, node)| {
+        (at, format!("{node} logged at {} that it had become the leader.", words::format_timestamp(at)))
+    }));
     if let (Some([write, _]), &[writer, reader]) = (pair, nodes.as_slice()) {
-        facts.extend(retry(story, writer, write));
+        facts.extend(retry_fact(story, writer, write));
         let source = leader.map(|(_, node)| node).filter(|node| *node != reader).unwrap_or(writer);
-        facts.extend(data_flow(story, source, reader, from, to).map(|sentence| (to, sentence)));
+        facts.extend(describe_data_flow(story, source, reader, from, to).map(|sentence| (to, sentence)));
     }
     (!facts.is_empty()).then_some(facts)
 }
 
 /// Returns the last write that was acknowledged before the culprit started, and the culprit, if the culprit is a read.
-fn write_and_read<'s, 'a>(evidence: &Evidence, all: &[&'s Operation<'a>]) -> Option<[&'s Operation<'a>; 2]> {
-    let read = *all.iter().find(|read| Some(read.index()) == evidence.culprit && read.f() == "read")?;
+fn write_and_read<'s, 'a>(evidence: &Evidence, operations: &[&'s Operation<'a>]) -> Option<[&'s Operation<'a>; 2]> {
+    let read = *operations.iter().find(|read| Some(read.index()) == evidence.culprit && read.f() == "read")?;
     let is_earlier_write = |write: &&Operation<'_>| {
         write.f() != "read"
-            && words::class(write) == "ok"
+            && words::outcome_class(write) == "ok"
             && write.completion.is_some_and(|end| end.index < read.index())
     };
-    Some([all.iter().copied().filter(is_earlier_write).max_by_key(|write| write.completed_at)?, read])
+    Some([operations.iter().copied().filter(is_earlier_write).max_by_key(|write| write.completed_at)?, read])
 }
 
 /// Names the node that completed a successful operation.
-fn describe_operation(story: &Story<'_>, operation: &Operation<'_>) -> Option<Fact> {
-    let (node, at) = (operation.invocation.node.as_deref()?, story.ends(operation));
+fn describe_operation(story: &ReportContext<'_>, operation: &Operation<'_>) -> Option<Fact> {
+    let (node, at) = (operation.invocation.node.as_deref()?, story.end_time(operation));
     let (verb, noun) = match operation.f() {
         "read" => ("served", "read"),
         "txn" => ("committed", "transaction"),
         f @ ("write" | "add" | "broadcast" | "enqueue" | "increment") => ("acknowledged", f),
         _ => ("responded to", "operation"),
     };
-    Some((at, format!("{node} {verb} {noun} #{} at {}.", operation.index(), words::at(at))))
+    Some((at, format!("{node} {verb} {noun} #{} at {}.", operation.index(), words::format_timestamp(at))))
 }
 
 /// Describes a fault. A partition is described from the side of the most isolated of `nodes`.
-fn describe_fault(story: &Story<'_>, fault: &Fault, nodes: &[&str]) -> Option<Fact> {
+fn describe_fault(story: &ReportContext<'_>, fault: &Fault, nodes: &[&str]) -> Option<Fact> {
     let step = story.case.schedule.iter().find(|step| step.id == fault.step)?;
-    let targets = flights::aimed_at(story, step);
-    let (hosts, from, to) = (words::listed(&targets), words::at(fault.from), words::at(fault.to));
-    let was = if targets.len() == 1 { "was" } else { "were" };
+    let targets = flights::target_hosts(story, step);
+    let (hosts, from, to) =
+        (words::format_list(&targets), words::format_timestamp(fault.from), words::format_timestamp(fault.to));
+    let verb = if targets.len() == 1 { "was" } else { "were" };
     let sentence = match (step.fault.family(), most_isolated(story, step, &targets, nodes)) {
         ("partition", Some((node, peers))) => format!("{node} was partitioned from {peers} between {from} and {to}."),
         ("one-way", Some((node, peers))) => format!("{node} could not send to {peers} between {from} and {to}."),
         ("flapping", Some((node, peers))) => {
             format!("{node} was intermittently partitioned from {peers} between {from} and {to}.")
         }
-        ("crash", _) => format!("{hosts} {was} killed at {from} and restarted at {to}."),
-        ("amnesia", _) => format!("{hosts} {was} killed at {from} and restarted with an empty disk at {to}."),
-        ("pause", _) => format!("{hosts} {was} paused between {from} and {to}."),
+        ("crash", _) => format!("{hosts} {verb} killed at {from} and restarted at {to}."),
+        ("amnesia", _) => format!("{hosts} {verb} killed at {from} and restarted with an empty disk at {to}."),
+        ("pause", _) => format!("{hosts} {verb} paused between {from} and {to}."),
         ("power-loss", _) => {
-            let lost = story.recording.impacts.get(&step.id).and_then(|impact| impact.counts.get(UNSYNCED_BYTES));
-            let lost = lost.filter(|bytes| **bytes > 0).map(|bytes| {
+            let discarded_data =
+                story.recording.impacts.get(&step.id).and_then(|impact| impact.counts.get(UNSYNCED_BYTES));
+            let discarded_data = discarded_data.filter(|bytes| **bytes > 0).map(|bytes| {
                 format!(" The power loss discarded {} that had not been synced to disk.", words::count(*bytes, "byte"))
             });
-            format!("{hosts} lost power at {from} and restarted at {to}.{}", lost.unwrap_or_default())
+            format!("{hosts} lost power at {from} and restarted at {to}.{}", discarded_data.unwrap_or_default())
         }
-        _ => format!("A fault was active between {from} and {to}: {}.", words::clipped(&fault.name)),
+        _ => format!("A fault was active between {from} and {to}: {}.", words::truncate(&fault.name)),
     };
     Some((fault.from, sentence))
 }
 
 /// Returns the node that a fault keeps from reaching the most hosts, and a list of these hosts. Ties go to the earlier node.
 fn most_isolated<'n>(
-    story: &Story<'_>,
+    story: &ReportContext<'_>,
     step: &Step,
     targets: &[String],
     nodes: &[&'n str],
 ) -> Option<(&'n str, String)> {
-    let hosts = story.case.cluster().everyone();
-    let unreachable = |node: &str| -> Vec<&str> {
+    let hosts = story.case.cluster().hosts_with_clients();
+    let unreachable_peers = |node: &str| -> Vec<&str> {
         let peers = hosts.iter().map(String::as_str).filter(|peer| *peer != node);
-        let blocked = peers.filter(|peer| step.fault.blocks(targets, node, peer));
-        blocked.map(|peer| if peer == CLIENTS { "the clients" } else { peer }).collect()
+        let blocked_peers = peers.filter(|peer| step.fault.blocks(targets, node, peer));
+        blocked_peers.map(|peer| if peer == CLIENTS { "the clients" } else { peer }).collect()
     };
     let (node, peers) =
-        nodes.iter().rev().map(|&node| (node, unreachable(node))).max_by_key(|(_, peers)| peers.len())?;
-    (!peers.is_empty()).then(|| (node, words::listed(&peers)))
+        nodes.iter().rev().map(|&node| (node, unreachable_peers(node))).max_by_key(|(_, peers)| peers.len())?;
+    (!peers.is_empty()).then(|| (node, words::format_list(&peers)))
 }
 
 /// Returns whether a program's log line contains one of the lowercase `phrases`.
@@ -180,51 +185,61 @@ fn has_phrase(line: &log::Line<'_>, phrases: &[&str]) -> bool {
 }
 
 /// Quotes the first log line between `from` and `to` that reports a new leader.
-fn leader_change(story: &Story<'_>, from: Duration, to: Duration) -> Option<Fact> {
+fn leader_change(story: &ReportContext<'_>, from: Duration, to: Duration) -> Option<Fact> {
     let mut lines = log::lines(&story.recording.log).filter(|line| (from..=to).contains(&line.at));
-    let line = lines.find(|line| has_phrase(line, OWN_LEADERSHIP) || has_phrase(line, LEADER_CHANGES))?;
-    let text = quote(&program_log::shown(story.case, line.text));
-    Some((line.at, format!("{} logged a change of leader at {}: `{text}`.", line.host, words::at(line.at))))
+    let line = lines.find(|line| has_phrase(line, BECAME_LEADER_PHRASES) || has_phrase(line, LEADER_CHANGE_PHRASES))?;
+    let text = quote(&program_log::format_line(story.case, line.text));
+    Some((
+        line.at,
+        format!("{} logged a change of leader at {}: `{text}`.", line.host, words::format_timestamp(line.at)),
+    ))
 }
 
 /// Returns the last node that logged its own election before `before`, with the time of that line.
 ///
 /// Only the logs of built-in servers count, because another program may use the same words about a peer.
-fn last_leader<'r>(story: &Story<'r>, before: Duration) -> Option<(Duration, &'r str)> {
-    story.case.cluster.as_ref()?.ready_made()?;
+fn last_leader<'r>(story: &ReportContext<'r>, before: Duration) -> Option<(Duration, &'r str)> {
+    story.case.cluster.as_ref()?.built_in_server()?;
     let elections =
-        log::lines(&story.recording.log).filter(|line| line.at < before && has_phrase(line, OWN_LEADERSHIP));
+        log::lines(&story.recording.log).filter(|line| line.at < before && has_phrase(line, BECAME_LEADER_PHRASES));
     elections.last().map(|line| (line.at, line.host))
 }
 
 /// Quotes the first timeout or retry that `node` logged while `write` was in progress.
-fn retry(story: &Story<'_>, node: &str, write: &Operation<'_>) -> Option<Fact> {
-    let during = write.invocation.time..=story.ends(write);
-    let mut lines = log::lines(&story.recording.log).filter(|line| line.host == node && during.contains(&line.at));
-    let line = lines.find(|line| has_phrase(line, RETRIES))?;
-    let (text, at) = (quote(&program_log::shown(story.case, line.text)), words::at(line.at));
+fn retry_fact(story: &ReportContext<'_>, node: &str, write: &Operation<'_>) -> Option<Fact> {
+    let write_interval = write.invocation.time..=story.end_time(write);
+    let mut lines =
+        log::lines(&story.recording.log).filter(|line| line.host == node && write_interval.contains(&line.at));
+    let line = lines.find(|line| has_phrase(line, RETRY_PHRASES))?;
+    let (text, at) = (quote(&program_log::format_line(story.case, line.text)), words::format_timestamp(line.at));
     Some((line.at, format!("{node} logged `{text}` at {at}, while #{} was in progress.", write.index())))
 }
 
 /// Describes why data from `source` may not have reached `reader` between `from` and `to`, or which way it took.
-fn data_flow(story: &Story<'_>, source: &str, reader: &str, from: Duration, to: Duration) -> Option<String> {
+fn describe_data_flow(
+    story: &ReportContext<'_>,
+    source: &str,
+    reader: &str,
+    from: Duration,
+    to: Duration,
+) -> Option<String> {
     // A run in real time does not record the traffic between nodes.
-    if source == reader || story.case.cannot_repeat() {
+    if source == reader || story.case.is_nondeterministic() {
         return None;
     }
     let messages = &story.recording.record.messages;
-    let ends = |message: &Message| [message.from, message.to].map(|host| flights::host(story, host));
+    let endpoints = |message: &Message| [message.from, message.to].map(|host| flights::host(story, host));
     let contacts = |node: &str| -> BTreeSet<&str> {
-        let links = messages.iter().map(ends).filter(|link| link.contains(&node));
+        let links = messages.iter().map(endpoints).filter(|link| link.contains(&node));
         links.flatten().filter(|host| *host != node && *host != CLIENTS).collect()
     };
-    let (of_source, of_reader) = (contacts(source), contacts(reader));
-    if !of_source.contains(reader) {
-        let shared: Vec<&str> = of_source.intersection(&of_reader).copied().collect();
-        if !shared.is_empty() {
-            let shared = words::listed(&shared);
+    let (source_contacts, reader_contacts) = (contacts(source), contacts(reader));
+    if !source_contacts.contains(reader) {
+        let shared_contacts: Vec<&str> = source_contacts.intersection(&reader_contacts).copied().collect();
+        if !shared_contacts.is_empty() {
+            let shared_contacts = words::format_list(&shared_contacts);
             return Some(format!(
-                "{source} and {reader} never contacted each other, but both had connections with {shared}."
+                "{source} and {reader} never contacted each other, but both had connections with {shared_contacts}."
             ));
         }
     }
@@ -232,7 +247,7 @@ fn data_flow(story: &Story<'_>, source: &str, reader: &str, from: Duration, to: 
         message.what == MessageEvent::Deliver
             && message.size_bytes > 0
             && (from..=to).contains(&Duration::from_nanos(message.time_ns))
-            && ends(message) == [source, reader]
+            && endpoints(message) == [source, reader]
     };
     (!messages.iter().any(is_delivery)).then(|| {
         format!(
@@ -242,24 +257,24 @@ fn data_flow(story: &Story<'_>, source: &str, reader: &str, from: Duration, to: 
 }
 
 fn quote(output: &str) -> String {
-    words::clipped_to(&output.replace('`', "'"), MAX_QUOTE_CHARS)
+    words::truncate_to(&output.replace('`', "'"), MAX_QUOTE_CHARS)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::Report;
-    use crate::tests::found::found;
+    use crate::tests::failing_run::find_failing_run;
 
     #[test]
-    fn nodes_that_share_only_a_database_are_not_called_silent() {
-        let (trial, _) = found("redis-stale-cache", "register", "none");
+    fn reports_the_shared_database_for_nodes_without_direct_contact() {
+        let (trial, _) = find_failing_run("redis-stale-cache", "register", "none");
         let (case, recording, results) = (&trial.case, &trial.recording, &trial.results);
-        let story = Story::of(&Report { case, recording, results, replay: "", frequency: None });
+        let story = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
         assert_eq!(
-            data_flow(&story, "n1", "n2", Duration::ZERO, story.end).as_deref(),
+            describe_data_flow(&story, "n1", "n2", Duration::ZERO, story.end).as_deref(),
             Some("n1 and n2 never contacted each other, but both had connections with redis.")
         );
-        assert_eq!(data_flow(&story, "redis", "n2", Duration::ZERO, story.end), None);
+        assert_eq!(describe_data_flow(&story, "redis", "n2", Duration::ZERO, story.end), None);
     }
 }

@@ -9,26 +9,26 @@ use crate::cluster::node_program::address;
 use crate::plan::case::Case;
 
 /// A time is looked for in so many bytes.
-const HEAD_BYTES: usize = 60;
+const TIMESTAMP_SEARCH_BYTES: usize = 60;
 
-/// Longer numbers that name something are cut to [`SHORT_ID`] digits.
-const LONG_ID: usize = 16;
-const SHORT_ID: usize = 6;
+/// Longer numbers that name something are cut to [`SHORT_ID_DIGITS`] digits.
+const MAX_ID_DIGITS: usize = 16;
+const SHORT_ID_DIGITS: usize = 6;
 
 /// The line; that of a node which is no program is as it was.
-pub(super) fn shown<'t>(case: &Case, text: &'t str) -> Cow<'t, str> {
+pub(super) fn format_line<'t>(case: &Case, text: &'t str) -> Cow<'t, str> {
     if !case.settings().has_unstructured_logs {
         return text.into();
     }
-    let said = message(text).unwrap_or_else(|| without_time(text).to_owned());
+    let body = json_message(text).unwrap_or_else(|| strip_timestamp(text).to_owned());
     // 10.0.0.12 before 10.0.0.1
-    let named =
-        case.nodes.iter().rev().fold(said, |said, node| said.replace(&address(&case.nodes, node).to_string(), node));
-    named.split(' ').map(short).collect::<Vec<_>>().join(" ").into()
+    let with_node_names =
+        case.nodes.iter().rev().fold(body, |body, node| body.replace(&address(&case.nodes, node).to_string(), node));
+    with_node_names.split(' ').map(shorten_id).collect::<Vec<_>>().join(" ").into()
 }
 
 /// What a line of JSON says, and why.
-fn message(text: &str) -> Option<String> {
+fn json_message(text: &str) -> Option<String> {
     let line: Json = serde_json::from_str(text).ok()?;
     let field = |names: [&str; 2]| names.into_iter().find_map(|name| line.get(name)?.as_str());
     let error = field(["error", "err"]).map(|error| format!(": {error}")).unwrap_or_default();
@@ -36,22 +36,32 @@ fn message(text: &str) -> Option<String> {
 }
 
 /// What stands after `22:13:29` or `22:13:29.482`.
-fn without_time(text: &str) -> &str {
-    let is_time = |at: usize| {
-        let digits =
-            |from: usize| text.as_bytes().get(from..from + 2).is_some_and(|two| two.iter().all(u8::is_ascii_digit));
-        let colon = |at: usize| text.as_bytes().get(at) == Some(&b':');
-        digits(at) && colon(at + 2) && digits(at + 3) && colon(at + 5) && digits(at + 6)
+fn strip_timestamp(text: &str) -> &str {
+    let is_timestamp_at = |offset: usize| {
+        let has_two_digits =
+            |from: usize| text.as_bytes().get(from..from + 2).is_some_and(|pair| pair.iter().all(u8::is_ascii_digit));
+        let has_colon = |offset: usize| text.as_bytes().get(offset) == Some(&b':');
+        has_two_digits(offset)
+            && has_colon(offset + 2)
+            && has_two_digits(offset + 3)
+            && has_colon(offset + 5)
+            && has_two_digits(offset + 6)
     };
-    let Some(at) = (0..HEAD_BYTES.min(text.len())).find(|&at| is_time(at)) else { return text };
-    let rest = text[at + 8..].trim_start_matches(|c: char| c.is_ascii_digit() || ".,Z".contains(c));
+    let Some(offset) = (0..TIMESTAMP_SEARCH_BYTES.min(text.len())).find(|&offset| is_timestamp_at(offset)) else {
+        return text;
+    };
+    let rest = text[offset + 8..].trim_start_matches(|c: char| c.is_ascii_digit() || ".,Z".contains(c));
     rest.trim_start_matches([' ', ']', '*', '#'])
 }
 
 /// Without most of the long number that it begins with.
-fn short(word: &str) -> Cow<'_, str> {
-    let digits = word.bytes().take_while(u8::is_ascii_hexdigit).count();
-    if digits > LONG_ID { format!("{}…{}", &word[..SHORT_ID], &word[digits..]).into() } else { word.into() }
+fn shorten_id(word: &str) -> Cow<'_, str> {
+    let digit_count = word.bytes().take_while(u8::is_ascii_hexdigit).count();
+    if digit_count > MAX_ID_DIGITS {
+        format!("{}…{}", &word[..SHORT_ID_DIGITS], &word[digit_count..]).into()
+    } else {
+        word.into()
+    }
 }
 
 #[cfg(test)]
@@ -60,12 +70,13 @@ mod tests {
     use crate::plan::Config;
     use crate::plan::case::Case;
     use crate::registry::Registry;
-    use netsplit_programs::cluster::ready_made::READY_MADE;
+    use netsplit_programs::cluster::ready_made::BUILT_IN_CLUSTERS;
 
     #[test]
-    fn a_line_has_names_and_no_time() {
-        let registry = Registry::builtin().with_cluster(&READY_MADE[0].cluster());
-        let case = Case::draw(1, &Config::first_of(&registry).expect("the server has a workload"), &registry);
+    fn replaces_addresses_and_strips_timestamps() {
+        let registry = Registry::builtin().with_cluster(&BUILT_IN_CLUSTERS[0].cluster());
+        let case =
+            Case::generate(1, &Config::for_first_system(&registry).expect("the server has a workload"), &registry);
         let case = case.expect("the config is valid");
         for (line, expected) in [
             (
@@ -79,7 +90,7 @@ mod tests {
             (r#"{"level":"warn","ts":"22:13:34","msg":"lost a peer","error":"EOF"}"#, "lost a peer: EOF"),
             ("it says no time", "it says no time"),
         ] {
-            assert_eq!(shown(&case, line), expected);
+            assert_eq!(format_line(&case, line), expected);
         }
     }
 }

@@ -81,12 +81,12 @@ pub(super) fn select<'s>(step: &'s str, families: &BTreeSet<&str>) -> Option<&'s
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::beyond;
     use crate::registry::Registry;
-    use netsplit_programs::cluster::ready_made::READY_MADE;
+    use crate::unclaimed_faults;
+    use netsplit_programs::cluster::ready_made::BUILT_IN_CLUSTERS;
 
     #[test]
-    fn the_first_alternative_whose_fault_occurred_is_selected() {
+    fn selects_the_first_alternative_whose_fault_occurred() {
         let select = |step, family| select(step, &BTreeSet::from([family]));
         let step = "[if pause] Paused. [else if partition] Partitioned. [else] Late.";
         assert_eq!(select(step, "pause"), Some("Paused."));
@@ -99,10 +99,12 @@ mod tests {
     #[test]
     fn built_in_steps_have_valid_tags_and_mention_no_other_faults() {
         let registry = Registry::builtin();
-        let servers = READY_MADE.iter().map(|server| server.cluster().system());
-        let systems = registry.systems().iter().chain(registry.weakened()).copied().chain(servers);
+        let servers = BUILT_IN_CLUSTERS.iter().map(|server| server.cluster().system());
+        let systems = registry.systems().iter().chain(registry.buggy_variants()).copied().chain(servers);
         let failures = systems.flat_map(|system| system.story.failures);
-        let steps = failures.chain(beyond::TOLD.iter().map(|(_, failure)| failure)).flat_map(|failure| failure.steps);
+        let steps = failures
+            .chain(unclaimed_faults::GENERIC_FAILURES.iter().map(|(_, failure)| failure))
+            .flat_map(|failure| failure.steps);
         for step in steps {
             let Some(text) = select(step, &BTreeSet::new()) else { continue };
             for word in ["[if", "[else", "partition", "crash", "power", "paused", "overtake"] {

@@ -7,17 +7,17 @@ use std::time::Duration;
 
 use netsplit_checker::finding::Finding;
 use netsplit_checker::{Evidence, Operation};
-use netsplit_runtime::node::monitor::states::{NodeState, Says};
+use netsplit_runtime::node::monitor::states::{NodeState, StateChange};
 
 use super::fault_text::{self, FaultText};
-use super::remedy::Tried;
+use super::fixes::FixResult;
 use super::{Frequency, Report, flights, words};
 use crate::judge::{Overall, Results};
 use crate::plan::case::Case;
 use crate::recording::Recording;
 
 /// Everything that the parts of a report draw from.
-pub struct Story<'a> {
+pub struct ReportContext<'a> {
     /// What was to be done.
     pub case: &'a Case,
     /// What happened.
@@ -25,11 +25,11 @@ pub struct Story<'a> {
     /// What came of it.
     pub results: &'a Results,
     /// The command that does it again.
-    pub(crate) replay: &'a str,
+    pub(crate) replay_command: &'a str,
     /// How often it happens, if that is known.
     pub frequency: Option<Frequency>,
     /// The command by which that was counted, if it was.
-    pub(crate) counted_by: Option<&'a str>,
+    pub(crate) frequency_command: Option<&'a str>,
     /// The directory to which the report is written, if it is written to a file.
     pub(super) directory: Option<&'a Path>,
     /// In the order of their invocations; empty if the history can't be paired.
@@ -37,8 +37,8 @@ pub struct Story<'a> {
     /// The last moment of the run.
     pub end: Duration,
     /// What came of the run on the variant that has the cure, once somebody asked.
-    pub tried: OnceCell<Option<Tried>>,
-    by_index: BTreeMap<u64, usize>,
+    pub fix_result: OnceCell<Option<FixResult>>,
+    positions_by_index: BTreeMap<u64, usize>,
     findings: OnceCell<Vec<Finding>>,
     states: OnceCell<Vec<NodeState>>,
 }
@@ -60,26 +60,27 @@ pub(crate) struct Fault {
     pub(crate) effective: bool,
 }
 
-impl<'a> Story<'a> {
+impl<'a> ReportContext<'a> {
     /// Gathers it.
-    pub fn of(report: &Report<'a>) -> Story<'a> {
+    pub fn new(report: &Report<'a>) -> ReportContext<'a> {
         let history = &report.recording.history;
         // an unpaired history has a verdict that says so; the report then has no operations to show
         let operations = history.operations().unwrap_or_default();
-        let by_index = operations.iter().enumerate().map(|(at, operation)| (operation.index(), at)).collect();
-        let last = history.events.iter().map(|event| event.time).max().unwrap_or_default();
-        Story {
+        let positions_by_index =
+            operations.iter().enumerate().map(|(position, operation)| (operation.index(), position)).collect();
+        let last_event_time = history.events.iter().map(|event| event.time).max().unwrap_or_default();
+        ReportContext {
             case: report.case,
             recording: report.recording,
             results: report.results,
-            replay: report.replay,
+            replay_command: report.replay,
             frequency: report.frequency,
-            counted_by: None,
+            frequency_command: None,
             directory: None,
             operations,
-            end: last.max(report.results.simulated),
-            tried: OnceCell::new(),
-            by_index,
+            end: last_event_time.max(report.results.simulated),
+            fix_result: OnceCell::new(),
+            positions_by_index,
             findings: OnceCell::new(),
             states: OnceCell::new(),
         }
@@ -92,21 +93,21 @@ impl<'a> Story<'a> {
 
     /// The operation whose invocation has this index.
     pub(crate) fn operation(&self, index: u64) -> Option<&Operation<'a>> {
-        self.by_index.get(&index).map(|&at| &self.operations[at])
+        self.positions_by_index.get(&index).map(|&position| &self.operations[position])
     }
 
     /// When it ended; what never ended, or is unknown, may take effect until the end of the run.
-    pub(crate) fn ends(&self, operation: &Operation<'_>) -> Duration {
+    pub(crate) fn end_time(&self, operation: &Operation<'_>) -> Duration {
         match operation.completion {
-            Some(event) if words::class(operation) != "info" => event.time,
+            Some(event) if words::outcome_class(operation) != "info" => event.time,
             _ => self.end,
         }
     }
 
     /// The acknowledged write that the culprit of evidence does not show.
-    pub(crate) fn write_of(&self, evidence: &Evidence) -> Option<&Operation<'a>> {
-        let others = evidence.operations.iter().filter(|index| Some(**index) != evidence.culprit);
-        others.filter_map(|&index| self.operation(index)).find(|write| !write.invocation.value.is_nil())
+    pub(crate) fn missed_write(&self, evidence: &Evidence) -> Option<&Operation<'a>> {
+        let other_indices = evidence.operations.iter().filter(|index| Some(**index) != evidence.culprit);
+        other_indices.filter_map(|&index| self.operation(index)).find(|write| !write.invocation.value.is_nil())
     }
 
     /// The faults, as they began.
@@ -133,12 +134,12 @@ impl<'a> Story<'a> {
     }
 
     /// Returns the times at which the test stopped a node, in ascending order.
-    pub(super) fn stops(&self, node: &str) -> Vec<Duration> {
+    pub(super) fn stop_times(&self, node: &str) -> Vec<Duration> {
         let steps = self.case.schedule.iter().filter(|step| step.fault.stops_processes());
-        let hits = steps.filter(|step| flights::aimed_at(self, step).iter().any(|host| host == node));
+        let node_steps = steps.filter(|step| flights::target_hosts(self, step).iter().any(|host| host == node));
         let mut times: Vec<Duration> =
-            hits.map(|step| Duration::from_millis(self.recording.begun(step).at_ms)).collect();
-        times.extend(self.case.dead.iter().any(|dead| dead == node).then(|| self.healed()));
+            node_steps.map(|step| Duration::from_millis(self.recording.resolve_step(step).at_ms)).collect();
+        times.extend(self.case.dead.iter().any(|dead| dead == node).then(|| self.heal_time()));
         times.sort_unstable();
         times
     }
@@ -152,8 +153,9 @@ impl<'a> Story<'a> {
             let mut states = self.recording.states.clone();
             let mut next_report = Duration::MAX;
             for state in states.iter_mut().rev() {
-                if state.says == Says::Nothing {
-                    let stop = self.stops(&state.node).into_iter().find(|at| (state.at..=next_report).contains(at));
+                if state.says == StateChange::Nothing {
+                    let stop =
+                        self.stop_times(&state.node).into_iter().find(|at| (state.at..=next_report).contains(at));
                     state.at = stop.unwrap_or(state.at);
                 } else {
                     next_report = state.at;
@@ -167,35 +169,35 @@ impl<'a> Story<'a> {
     /// The families that its promise is stated for. What breaks with fewer than were drawn, and under the same claim, is not excused by
     /// the others.
     pub fn families(&self) -> Vec<&'a str> {
-        let present = self.case.present_families();
-        let claim = self.case.system.claim_under(&present);
-        let is_same = claim.is_none_or(|claim| std::ptr::eq(claim, self.case.promised()));
-        if self.is_broken() && is_same { present } else { self.case.families() }
+        let present_families = self.case.present_families();
+        let claim = self.case.system.claim_under(&present_families);
+        let is_same_claim = claim.is_none_or(|claim| std::ptr::eq(claim, self.case.applicable_claim()));
+        if self.has_violation() && is_same_claim { present_families } else { self.case.families() }
     }
 
     /// Whether the system promises nothing under these.
-    pub fn is_beyond(&self) -> bool {
+    pub fn is_outside_guarantees(&self) -> bool {
         self.case.system.claim_under(&self.families()).is_none()
     }
 
     /// Whether anything was found.
-    pub fn is_broken(&self) -> bool {
+    pub fn has_violation(&self) -> bool {
         matches!(self.results.overall, Overall::Invalid | Overall::Liveness)
     }
 
     /// What was run: `redis · register · crash · seed 7`.
-    pub fn run(&self) -> String {
+    pub fn run_label(&self) -> String {
         let plan = &self.case.plan;
-        format!("{} · {} · {} · seed {}", plan.system, plan.workload, words::clipped(&plan.nemesis), plan.seed)
+        format!("{} · {} · {} · seed {}", plan.system, plan.workload, words::truncate(&plan.nemesis), plan.seed)
     }
 
     /// When every fault is healed.
-    pub(crate) fn healed(&self) -> Duration {
+    pub(crate) fn heal_time(&self) -> Duration {
         Duration::from_millis(self.case.length_ms)
     }
 
     /// The contradiction that the report tells in full, with the checker that found it.
-    pub(crate) fn witness(&self) -> Option<(&'a str, &'a Evidence)> {
+    pub(crate) fn counterexample(&self) -> Option<(&'a str, &'a Evidence)> {
         self.results.evidence().next()
     }
 }

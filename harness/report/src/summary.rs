@@ -3,36 +3,36 @@
 use netsplit_runtime::catalog::DeliberateBug;
 
 use super::mechanism::{self, Cause};
-use super::story::Story;
-use super::{fate, guarantee, headline, program_cause, remedy, why, words};
+use super::story::ReportContext;
+use super::{fault_analysis, fixes, guarantee, headline, program_cause, value_trace, words};
 use crate::judge::Overall;
 
 /// The label and the text of a line.
 pub(super) type Line = (&'static str, String);
 
 /// The label of the line that gives the location of a deliberate bug.
-pub(super) const CODE: &str = "Code";
+pub(super) const CODE_LABEL: &str = "Code";
 
 /// Returns all lines that apply to the run.
-pub(crate) fn lines(story: &Story<'_>) -> Vec<Line> {
-    let observed = format!("{}.", words::capitalised(&headline::seen(story)));
-    let mut lines = vec![("Expected", guarantee::expected(story)), ("Observed", observed)];
-    match story.results.overall {
-        Overall::Valid if !story.case.promised().weakened => {
-            lines.push(("Trade-off", format!("This design gives up {}.", story.case.system.gives_up)));
+pub(crate) fn lines(context: &ReportContext<'_>) -> Vec<Line> {
+    let observed = format!("{}.", words::capitalize(&headline::observed_line(context)));
+    let mut lines = vec![("Expected", guarantee::expected_line(context)), ("Observed", observed)];
+    match context.results.overall {
+        Overall::Valid if !context.case.applicable_claim().weakened => {
+            lines.push(("Trade-off", format!("This design gives up {}.", context.case.system.gives_up)));
         }
-        Overall::Invalid | Overall::Liveness => lines.extend(explanation(story)),
+        Overall::Invalid | Overall::Liveness => lines.extend(explanation_lines(context)),
         Overall::Valid | Overall::Vacuous | Overall::Unknown => {}
     }
-    lines.into_iter().map(|(label, text)| (label, words::without_hosts(&text))).collect()
+    lines.into_iter().map(|(label, text)| (label, words::strip_url_hosts(&text))).collect()
 }
 
 /// Returns the lines that explain a failure.
-fn explanation(story: &Story<'_>) -> Vec<Line> {
-    let mut lines = vec![("Trigger", why::trigger(story))];
-    lines.extend(fate::last_error(story).map(|error| ("Error", error)));
-    let (bug, known) = (mechanism::deliberate_bug(story), mechanism::cause(story));
-    let design = match (bug, &known) {
+fn explanation_lines(context: &ReportContext<'_>) -> Vec<Line> {
+    let mut lines = vec![("Trigger", fault_analysis::trigger(context))];
+    lines.extend(value_trace::last_error(context).map(|error| ("Error", error)));
+    let (bug, known_cause) = (mechanism::deliberate_bug(context), mechanism::find_cause(context));
+    let design_cause = match (bug, &known_cause) {
         (Some(DeliberateBug { description, .. }), _) => {
             Some(format!("This variant has a deliberate bug: {description}."))
         }
@@ -41,23 +41,24 @@ fn explanation(story: &Story<'_>) -> Vec<Line> {
         }
         (None, None) => None,
     };
-    let recorded = fate::sentences(story).or_else(|| program_cause::sentence(story));
-    let cause = match (design, recorded) {
-        (Some(design), Some(recorded)) => Some(format!("{recorded} {design}")),
-        (design, recorded) => design.or(recorded),
+    let recorded_cause = value_trace::describe_facts(context).or_else(|| program_cause::cause_line(context));
+    let cause = match (design_cause, recorded_cause) {
+        (Some(design_cause), Some(recorded_cause)) => Some(format!("{recorded_cause} {design_cause}")),
+        (design_cause, recorded_cause) => design_cause.or(recorded_cause),
     };
     lines.extend(cause.map(|cause| ("Cause", cause)));
-    lines.extend(bug.map(|bug| (CODE, format!("{}:{}", bug.path, bug.line))));
+    lines.extend(bug.map(|bug| (CODE_LABEL, format!("{}:{}", bug.path, bug.line))));
     // The fix for a deliberate bug applies even if no described failure mode matches the faults of the run.
-    let failure = known.map(|known| known.failure).or(bug.and(story.case.system.story.failures.first()));
-    lines.extend(failure.map(|failure| ("Fix", remedy::fix(story, failure))));
+    let failure =
+        known_cause.map(|known_cause| known_cause.failure).or(bug.and(context.case.system.story.failures.first()));
+    lines.extend(failure.map(|failure| ("Fix", fixes::fix_line(context, failure))));
     lines
 }
 
 /// Returns the relative URL of the deliberate bug's line, if the report is written inside a copy of the repository.
-pub(super) fn code_url(story: &Story<'_>) -> Option<String> {
-    let bug = mechanism::deliberate_bug(story)?;
-    let directory = std::path::absolute(story.directory?).ok()?;
+pub(super) fn code_url(context: &ReportContext<'_>) -> Option<String> {
+    let bug = mechanism::deliberate_bug(context)?;
+    let directory = std::path::absolute(context.directory?).ok()?;
     if directory.components().any(|part| part == std::path::Component::ParentDir) {
         return None;
     }

@@ -4,8 +4,8 @@ use console::{Style, measure_text_width};
 use netsplit_checker::escape;
 use textwrap::{Options, WordSeparator, WordSplitter, wrap};
 
-use super::document::{Block, Piece, Section, pieces};
-use super::story::Story;
+use super::document::{Block, Section, TextFragment, split_references};
+use super::story::ReportContext;
 use super::table::Table;
 use super::table::captioned::CaptionedTable;
 use super::{headline, outline, summary};
@@ -14,7 +14,7 @@ use crate::untrusted::single_line;
 
 /// What is written on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Paper {
+pub struct TerminalOptions {
     /// Columns of a line; fewer than 40 are taken as 40.
     pub width: usize,
     /// Whether colours are wanted.
@@ -22,149 +22,153 @@ pub struct Paper {
 }
 
 /// Parts that a terminal leaves to the page.
-const LEFT_OUT: [&str; 3] = ["overview", "orders", "others"];
+const OMITTED_SECTIONS: [&str; 3] = ["overview", "orders", "others"];
 
 /// The whole text.
-pub(super) fn terminal(story: &Story<'_>, paper: Paper) -> String {
-    let mut out = Text { out: String::new(), paper: Paper { width: paper.width.clamp(40, 120), ..paper } };
-    let overall = story.results.overall;
-    let run = headline::title(story);
-    out.paragraph(&run, "", "  ");
-    out.out = out.out.replacen(overall.label(), &out.styled(&colour(overall), overall.label()), 1);
-    out.heading(&headline::heading(story));
-    for (name, line) in summary::lines(story) {
-        out.paragraph(&format!("{name:<9} {line}"), "", "          ");
+pub(super) fn render(context: &ReportContext<'_>, options: TerminalOptions) -> String {
+    let mut writer = TerminalWriter {
+        buffer: String::new(),
+        options: TerminalOptions { width: options.width.clamp(40, 120), ..options },
+    };
+    let overall = context.results.overall;
+    let run_title = headline::title(context);
+    writer.write_paragraph(&run_title, "", "  ");
+    writer.buffer =
+        writer.buffer.replacen(overall.label(), &writer.styled(&verdict_style(overall), overall.label()), 1);
+    writer.write_heading(&headline::heading(context));
+    for (name, line) in summary::lines(context) {
+        writer.write_paragraph(&format!("{name:<9} {line}"), "", "          ");
     }
-    let sections = outline::chapters(story).into_iter().flat_map(|chapter| chapter.sections);
+    let sections = outline::chapters(context).into_iter().flat_map(|chapter| chapter.sections);
     for Section { id, title, blocks, is_folded } in sections {
-        if !is_folded && !LEFT_OUT.contains(&id) {
-            out.heading(&title);
-            out.blocks(&blocks);
+        if !is_folded && !OMITTED_SECTIONS.contains(&id) {
+            writer.write_heading(&title);
+            writer.write_blocks(&blocks);
         }
     }
     // Wrapping can move `::` to the start of a line.
-    escape::disable_ci_commands(&out.out).into_owned()
+    escape::disable_ci_commands(&writer.buffer).into_owned()
 }
 
 /// The colour of a verdict.
-pub fn colour(overall: Overall) -> Style {
-    let colour = match overall {
+pub fn verdict_style(overall: Overall) -> Style {
+    let style = match overall {
         Overall::Valid => Style::new().green(),
         Overall::Invalid | Overall::Liveness => Style::new().red(),
         Overall::Vacuous | Overall::Unknown => Style::new().yellow(),
     };
-    colour.bold()
+    style.bold()
 }
 
-struct Text {
-    out: String,
-    paper: Paper,
+struct TerminalWriter {
+    buffer: String,
+    options: TerminalOptions,
 }
 
-impl Text {
+impl TerminalWriter {
     fn styled(&self, style: &Style, text: &str) -> String {
-        style.clone().force_styling(self.paper.is_coloured).apply_to(text).to_string()
+        style.clone().force_styling(self.options.is_coloured).apply_to(text).to_string()
     }
 
-    fn line(&mut self, text: &str) {
-        self.out.push_str(text.trim_end());
-        self.out.push('\n');
+    fn write_line(&mut self, text: &str) {
+        self.buffer.push_str(text.trim_end());
+        self.buffer.push('\n');
     }
 
     /// An empty line, unless there is one.
-    fn gap(&mut self) {
-        if !self.out.ends_with("\n\n") {
-            self.out.push('\n');
+    fn write_blank_line(&mut self) {
+        if !self.buffer.ends_with("\n\n") {
+            self.buffer.push('\n');
         }
     }
 
-    fn heading(&mut self, title: &str) {
-        self.gap();
-        for line in wrap(&single_line(title), self.paper.width) {
+    fn write_heading(&mut self, title: &str) {
+        self.write_blank_line();
+        for line in wrap(&single_line(title), self.options.width) {
             let line = self.styled(&Style::new().bold(), &line);
-            self.line(&line);
+            self.write_line(&line);
         }
     }
 
-    fn paragraph(&mut self, text: &str, first: &str, later: &str) {
+    fn write_paragraph(&mut self, text: &str, initial_indent: &str, subsequent_indent: &str) {
         let text = single_line(text);
         // Names and paths must stay on one line so that they can be copied.
-        let options = Options::new(self.paper.width)
+        let options = Options::new(self.options.width)
             .word_separator(WordSeparator::AsciiSpace)
             .word_splitter(WordSplitter::NoHyphenation);
-        let lines = wrap(&text, options.initial_indent(first).subsequent_indent(later));
+        let lines = wrap(&text, options.initial_indent(initial_indent).subsequent_indent(subsequent_indent));
         for line in lines {
-            let line = self.with_operations(&line.replace('\u{a0}', " "));
-            self.line(&line);
+            let line = self.highlight_operations(&line.replace('\u{a0}', " "));
+            self.write_line(&line);
         }
     }
 
     /// The names of operations stand out.
-    fn with_operations(&self, line: &str) -> String {
+    fn highlight_operations(&self, line: &str) -> String {
         let style = Style::new().cyan();
-        let pieces = pieces(line).into_iter().map(|piece| match piece {
-            Piece::Text(text) => text.to_owned(),
-            Piece::Operation(index) => self.styled(&style, &format!("#{index}")),
+        let pieces = split_references(line).into_iter().map(|piece| match piece {
+            TextFragment::Text(text) => text.to_owned(),
+            TextFragment::Operation(index) => self.styled(&style, &format!("#{index}")),
         });
         pieces.collect()
     }
 
-    fn points<S: AsRef<str>>(&mut self, items: &[S], mark: impl Fn(usize) -> String) {
-        for (at, item) in items.iter().enumerate() {
-            let mark = format!("  {}", mark(at));
-            self.paragraph(item.as_ref(), &mark, &" ".repeat(mark.len()));
+    fn write_list<S: AsRef<str>>(&mut self, items: &[S], marker: impl Fn(usize) -> String) {
+        for (index, item) in items.iter().enumerate() {
+            let marker = format!("  {}", marker(index));
+            self.write_paragraph(item.as_ref(), &marker, &" ".repeat(marker.len()));
         }
     }
 
-    fn blocks(&mut self, blocks: &[Block]) {
+    fn write_blocks(&mut self, blocks: &[Block]) {
         for block in blocks {
-            self.block(block);
+            self.write_block(block);
         }
     }
 
-    fn block(&mut self, block: &Block) {
+    fn write_block(&mut self, block: &Block) {
         match block {
-            Block::Text(text) | Block::Note(text) => self.paragraph(text, "  ", "  "),
-            Block::List(items) => self.points(items, |_| "- ".to_owned()),
-            Block::Steps(steps) => self.points(steps, |at| format!("{:>2}. ", at + 1)),
+            Block::Text(text) | Block::Note(text) => self.write_paragraph(text, "  ", "  "),
+            Block::List(items) => self.write_list(items, |_| "- ".to_owned()),
+            Block::Steps(steps) => self.write_list(steps, |index| format!("{:>2}. ", index + 1)),
             Block::Tiles(tiles) => {
                 // no break between a number and what it counts
                 let description =
                     tiles.iter().map(|tile| format!("{} {}", tile.value, tile.name).replace(' ', "\u{a0}"));
                 let description: Vec<String> = description.collect();
-                self.paragraph(&description.join(" · "), "  ", "  ");
+                self.write_paragraph(&description.join(" · "), "  ", "  ");
             }
-            Block::Table(table) => self.table(table),
+            Block::Table(table) => self.write_table(table),
             // neither fits, and both are on the page
-            Block::Figure(..) | Block::More(..) => {}
+            Block::Figure(..) | Block::Details(..) => {}
             Block::Command(command) => {
                 let command = self.styled(&Style::new().green(), &single_line(command));
-                self.line(&format!("    {command}"));
+                self.write_line(&format!("    {command}"));
             }
-            Block::Link(what, url) => self.paragraph(&format!("{what}: {url}"), "  ", "  "),
+            Block::Link(label, url) => self.write_paragraph(&format!("{label}: {url}"), "  ", "  "),
             Block::Terms(terms) => {
                 let description: Vec<String> =
                     terms.iter().map(|(term, meaning)| format!("{term}: {meaning}")).collect();
-                self.points(&description, |_| "- ".to_owned());
+                self.write_list(&description, |_| "- ".to_owned());
             }
-            Block::Part(title, blocks) => {
-                self.heading(title);
-                self.blocks(blocks);
+            Block::Subsection(title, blocks) => {
+                self.write_heading(title);
+                self.write_blocks(blocks);
             }
-            Block::About(_, blocks) | Block::Long(_, blocks) => self.blocks(blocks),
+            Block::Scoped(_, blocks) | Block::LongDetails(_, blocks) => self.write_blocks(blocks),
         }
     }
 
     /// In columns if they fit, the last of them wrapped where that helps, else a row after the other.
-    fn table(&mut self, table: &CaptionedTable) {
+    fn write_table(&mut self, table: &CaptionedTable) {
         let Table { head, rows } = table.cells();
         let escaped = table.cells().map_cells(single_line);
         let widths = escaped.column_widths();
-        self.gap();
-        let last = widths.last().copied().unwrap_or(0);
-        let others: usize = widths.iter().map(|width| width + 2).sum::<usize>() - last;
-        let room = self.paper.width.saturating_sub(others);
-        if !table.is_numbers && last > room && room >= self.paper.width / 2 {
+        self.write_blank_line();
+        let last_column_width = widths.last().copied().unwrap_or(0);
+        let leading_width: usize = widths.iter().map(|width| width + 2).sum::<usize>() - last_column_width;
+        let available_width = self.options.width.saturating_sub(leading_width);
+        if !table.is_numeric && last_column_width > available_width && available_width >= self.options.width / 2 {
             for row in rows {
                 let cells = row.iter().zip(&widths).take(widths.len() - 1);
                 let padded = cells.map(|(text, width)| {
@@ -172,31 +176,35 @@ impl Text {
                     let space = " ".repeat(width.saturating_sub(measure_text_width(&text)));
                     format!("  {text}{space}")
                 });
-                let begins = format!("{}  ", padded.collect::<String>());
+                let row_prefix = format!("{}  ", padded.collect::<String>());
                 let text = row.last().map(String::as_str).unwrap_or_default();
-                self.paragraph(text, &begins, &" ".repeat(others));
+                self.write_paragraph(text, &row_prefix, &" ".repeat(leading_width));
             }
-        } else if others + last <= self.paper.width {
-            for line in escaped.aligned_lines(table.is_numbers) {
-                let line = self.with_operations(&format!("  {line}"));
-                self.line(&line);
+        } else if leading_width + last_column_width <= self.options.width {
+            for line in escaped.aligned_lines(table.is_numeric) {
+                let line = self.highlight_operations(&format!("  {line}"));
+                self.write_line(&line);
             }
         } else {
             for row in rows {
-                let named = head.iter().zip(row).skip(1).filter(|(_, cell)| *cell != "–");
-                let is_pair = head.len() == 2;
-                let description = named.map(|(head, cell)| match head {
-                    _ if is_pair => cell.clone(),
+                let labeled_cells = head.iter().zip(row).skip(1).filter(|(_, cell)| *cell != "–");
+                let has_two_columns = head.len() == 2;
+                let description = labeled_cells.map(|(head, cell)| match head {
+                    _ if has_two_columns => cell.clone(),
                     question if question.contains(' ') => format!("{question}: {cell}"),
                     word => format!("{word} {cell}"),
                 });
-                let first = row.first().cloned().unwrap_or_default();
-                self.paragraph(&format!("{first}: {}", description.collect::<Vec<_>>().join("; ")), "  ", "      ");
+                let row_heading = row.first().cloned().unwrap_or_default();
+                self.write_paragraph(
+                    &format!("{row_heading}: {}", description.collect::<Vec<_>>().join("; ")),
+                    "  ",
+                    "      ",
+                );
             }
         }
-        if let Some(note) = table.note() {
-            self.paragraph(&note, "  ", "  ");
+        if let Some(note) = table.omission_note() {
+            self.write_paragraph(&note, "  ", "  ");
         }
-        self.gap();
+        self.write_blank_line();
     }
 }

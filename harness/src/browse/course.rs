@@ -39,7 +39,7 @@ const EXERCISES: [Exercise; 4] = [
 pub(super) const TITLE: &str = "Six lessons in distributed systems";
 
 /// Whether the lessons are in this folder.
-pub(super) fn is_in(root: &Path) -> bool {
+pub(super) fn exists_in(root: &Path) -> bool {
     lessons::all().all(|lesson| root.join(lesson.path).is_file())
 }
 
@@ -91,11 +91,11 @@ mod tests {
     use crate::registry::Registry;
 
     /// What the answer says of its first run: the anomaly, or that there is none.
-    const SHOWN: [Option<&str>; 4] = [Some("below-lower-bound"), None, None, Some("lost")];
+    const EXPECTED_ANOMALIES: [Option<&str>; 4] = [Some("below-lower-bound"), None, None, Some("lost")];
 
     #[test]
-    fn every_answer_is_what_its_command_shows() {
-        for (exercise, shown) in EXERCISES.iter().zip(SHOWN) {
+    fn exercise_answers_match_the_actual_runs() {
+        for (exercise, expected) in EXERCISES.iter().zip(EXPECTED_ANOMALIES) {
             let words: Vec<&str> = exercise.command.split(' ').collect();
             let [_, _, system, "--workload", workload, "--nemesis", nemesis, ..] = words[..] else {
                 panic!("`{}` must name a system, a workload and a nemesis", exercise.command)
@@ -106,9 +106,9 @@ mod tests {
                 nemesis: nemesis.into(),
                 ..Config::default()
             };
-            let trial = Trial::of(Case::draw(0, &config, &Registry::builtin()).unwrap()).unwrap();
+            let trial = Trial::run(Case::generate(0, &config, &Registry::builtin()).unwrap()).unwrap();
             let anomaly = trial.results.evidence().map(|(_, evidence)| evidence.anomaly.as_str()).next();
-            assert_eq!(anomaly, shown, "{}", exercise.command);
+            assert_eq!(anomaly, expected, "{}", exercise.command);
         }
     }
 }

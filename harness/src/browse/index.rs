@@ -6,15 +6,15 @@ use std::path::Path;
 
 use maud::{Markup, html};
 
+use super::cache::RunCache;
 use super::course;
-use super::known::Known;
-use super::question::Question;
+use super::filter::RunFilter;
 use super::runs::{FILES, REPORT, Run, Runs};
 use crate::capsule;
 use crate::judge::Overall;
 use crate::report::count;
 use crate::report::layout::{Page, TABLE_SCRIPT};
-use netsplit_compare::comparison::page::ANALYSES;
+use netsplit_compare::comparison::page::ANALYSES_PATH;
 use netsplit_report::table::sortable::{self, Column};
 
 /// The name of the index as a file.
@@ -39,7 +39,7 @@ pub(super) const COLUMNS: &[Column<Run>] = &[
         name: "seed",
         about: "The random seed that determines the run.",
         text: |run| run.seed.to_string(),
-        key: Some(|run| Some(small(run.seed))),
+        key: Some(|run| Some(sort_key(run.seed))),
     },
     Column {
         name: "verdict",
@@ -47,24 +47,29 @@ pub(super) const COLUMNS: &[Column<Run>] = &[
         text: |run| run.verdict.label().to_owned(),
         key: None,
     },
-    Column { name: "anomalies", about: "The types of anomaly that the checkers found.", text: anomalies, key: None },
+    Column {
+        name: "anomalies",
+        about: "The types of anomaly that the checkers found.",
+        text: format_anomalies,
+        key: None,
+    },
     Column {
         name: "operations",
         about: "The number of operations that the clients attempted.",
         text: |run| run.operations.to_string(),
-        key: Some(|run| Some(small(run.operations))),
+        key: Some(|run| Some(sort_key(run.operations))),
     },
     Column {
         name: "availability",
         about: "The percentage of operations that succeeded.",
-        text: answered,
+        text: format_availability,
         key: Some(|run| run.answered_permille.map(f64::from)),
     },
     Column {
         name: "effective faults",
         about: "The number of injected faults that affected a message or a node.",
         text: |run| format!("{} of {}", run.faults.0, run.faults.1),
-        key: Some(|run| Some(small(run.faults.0 as u64))),
+        key: Some(|run| Some(sort_key(run.faults.0 as u64))),
     },
 ];
 
@@ -72,152 +77,153 @@ pub(super) const COLUMNS: &[Column<Run>] = &[
 const STYLE: &str = include_str!("index.css");
 
 /// A count as a number to sort by.
-fn small(count: u64) -> f64 {
+fn sort_key(count: u64) -> f64 {
     f64::from(u32::try_from(count).unwrap_or(u32::MAX))
 }
 
-fn anomalies(run: &Run) -> String {
+fn format_anomalies(run: &Run) -> String {
     if run.anomalies.is_empty() { "–".to_owned() } else { run.anomalies.join(", ") }
 }
 
-fn answered(run: &Run) -> String {
-    run.answered_permille.map_or_else(|| "–".to_owned(), |share| format!("{}.{}%", share / 10, share % 10))
+fn format_availability(run: &Run) -> String {
+    run.answered_permille.map_or_else(|| "–".to_owned(), |permille| format!("{}.{}%", permille / 10, permille % 10))
 }
 
 /// What else a folder of results may hold.
-const BESIDE: [(&str, &str); 6] = [
+const RELATED_PAGES: [(&str, &str); 6] = [
     ("matrix.html", "Comparison of the example systems"),
     ("servers.md", "Reproductions of published findings in real servers"),
-    (ANALYSES, "Analyses of current server versions"),
+    (ANALYSES_PATH, "Analyses of current server versions"),
     ("matrix.csv", "Comparison data (CSV)"),
     ("gallery/README.md", "Gallery of failing runs (Markdown)"),
     ("README.md", "Guide to these results"),
 ];
 
-/// Writes the index of the runs in the folders `below` of `root` into `root`, whole or not at all.
-pub fn write(root: &Path, below: &[&str]) -> io::Result<()> {
-    capsule::write_whole(&root.join(FILE), text(root, below)?)
+/// Writes the index of the runs in the folders `subdirs` of `root` into `root`, whole or not at all.
+pub fn write(root: &Path, subdirs: &[&str]) -> io::Result<()> {
+    capsule::write_atomically(&root.join(FILE), text(root, subdirs)?)
 }
 
 /// Writes the index of all runs in a folder anew, and reads only those that are new since the last time.
 pub fn update(root: &Path) -> io::Result<()> {
-    let mut known = Known::of(root);
-    let runs = Runs::below_but(root, &[""], &mut known);
-    capsule::write_whole(&root.join(FILE), page(root, &runs, None))?;
-    known.keep(root)
+    let mut cache = RunCache::load(root);
+    let runs = Runs::scan_cached(root, &[""], &mut cache);
+    capsule::write_atomically(&root.join(FILE), page(root, &runs, None))?;
+    cache.save(root)
 }
 
 /// What is written.
-pub fn text(root: &Path, below: &[&str]) -> io::Result<String> {
-    Ok(page(root, &Runs::below(root, below)?, None))
+pub fn text(root: &Path, subdirs: &[&str]) -> io::Result<String> {
+    Ok(page(root, &Runs::scan(root, subdirs)?, None))
 }
 
-/// The index as a page; with a `question` it is one that can be asked others.
-pub(super) fn page(root: &Path, runs: &Runs, question: Option<&Question>) -> String {
+/// The index as a page; with a `filter` it is one that can be asked others.
+pub(super) fn page(root: &Path, runs: &Runs, filter: Option<&RunFilter>) -> String {
     let runs_and_columns = html! {
-        (all_runs(runs, question))
+        (all_runs(runs, filter))
         h2 #columns { "Column definitions" }
-        (sortable::legend(COLUMNS))
+        (sortable::render_legend(COLUMNS))
     };
-    let (title, header, main) = if course::is_in(root) {
+    let (title, header, main) = if course::exists_in(root) {
         let main = html! {
             (course::section())
             h2 #runs { "More results" }
-            (beside(root))
+            (related_links(root))
             // who asks a question wants the table
-            details open[question.is_some()] { summary { "Gallery: " (count(runs.all.len(), "small failing run")) } (runs_and_columns) }
+            details open[filter.is_some()] { summary { "Gallery: " (count(runs.all.len(), "small failing run")) } (runs_and_columns) }
         };
         (course::TITLE, course::header(), main)
     } else {
-        ("netsplit: runs", html! { h1 { "Runs" } (beside(root)) }, runs_and_columns)
+        ("netsplit: runs", html! { h1 { "Runs" } (related_links(root)) }, runs_and_columns)
     };
-    let page = Page { title, style: STYLE, scripts: &[TABLE_SCRIPT], may_ask: question.is_some() };
+    let page = Page { title, style: STYLE, scripts: &[TABLE_SCRIPT], may_ask: filter.is_some() };
     page.html(Some("wide"), &header, &main)
 }
 
-fn beside(root: &Path) -> Markup {
-    let beside: Vec<_> = BESIDE.iter().filter(|(file, _)| root.join(file).is_file()).collect();
+fn related_links(root: &Path) -> Markup {
+    let pages: Vec<_> = RELATED_PAGES.iter().filter(|(file, _)| root.join(file).is_file()).collect();
     html! {
-        @if !beside.is_empty() {
-            nav aria-label="Related pages" { ul { @for (file, what) in beside { li { a href=(file) { (what) } } } } }
+        @if !pages.is_empty() {
+            nav aria-label="Related pages" { ul { @for (file, label) in pages { li { a href=(file) { (label) } } } } }
         }
     }
 }
 
-fn all_runs(runs: &Runs, question: Option<&Question>) -> Markup {
+fn all_runs(runs: &Runs, filter: Option<&RunFilter>) -> Markup {
     html! {
         @if runs.all.is_empty() {
             p { "There are no runs yet. Start one with " code { "netsplit run" } "." }
         } @else {
-            @let (alike, others) = parted(&runs.all, question);
-            (form(&others, question))
-            (list(&others, question))
-            (folded(&alike))
+            @let (similar, others) = partition_similar(&runs.all, filter);
+            (filter_form(&others, filter))
+            (runs_table(&others, filter))
+            (collapsed_groups(&similar))
         }
         @if !runs.unreadable.is_empty() {
             h2 #unreadable { "Unreadable run directories" }
-            ul { @for (folder, reason) in &runs.unreadable { li { (folder) ": " (reason) } } }
+            ul { @for (dir, reason) in &runs.unreadable { li { (dir) ": " (reason) } } }
         }
     }
 }
 
 /// So many runs that end alike are read one by one.
-const MOST_ALIKE: usize = 5;
+const MAX_SIMILAR_RUNS: usize = 5;
 
 /// Where many runs show nothing but that nodes did not come back from one kind of fault: those runs, and the others. Who asks a question
 /// is answered by all.
-fn parted<'r>(runs: &'r [Run], question: Option<&Question>) -> (Vec<&'r Run>, Vec<&'r Run>) {
-    let only_stuck = |run: &Run| run.verdict == Overall::Liveness && run.anomalies.len() == 1;
-    let is_alike = |run: &&Run| {
-        let same = runs.iter().filter(|other| only_stuck(other) && other.nemesis == run.nemesis);
-        question.is_none() && only_stuck(run) && same.count() > MOST_ALIKE
+fn partition_similar<'r>(runs: &'r [Run], filter: Option<&RunFilter>) -> (Vec<&'r Run>, Vec<&'r Run>) {
+    let only_failed_to_recover = |run: &Run| run.verdict == Overall::Liveness && run.anomalies.len() == 1;
+    let should_collapse = |run: &&Run| {
+        let similar = runs.iter().filter(|other| only_failed_to_recover(other) && other.nemesis == run.nemesis);
+        filter.is_none() && only_failed_to_recover(run) && similar.count() > MAX_SIMILAR_RUNS
     };
-    runs.iter().partition(is_alike)
+    runs.iter().partition(should_collapse)
 }
 
 /// Runs that end alike, each with a link to its report.
-fn folded(runs: &[&Run]) -> Markup {
+fn collapsed_groups(runs: &[&Run]) -> Markup {
     let nemeses: BTreeSet<&str> = runs.iter().map(|run| run.nemesis.as_str()).collect();
     html! {
         @for nemesis in nemeses {
-            @let alike: Vec<_> = runs.iter().filter(|run| run.nemesis == nemesis).collect();
+            @let group: Vec<_> = runs.iter().filter(|run| run.nemesis == nemesis).collect();
             details {
-                summary { (alike.len()) " more runs that failed to recover from " (nemesis) " faults" }
-                ul { @for run in alike { li { a href=(format!("{}/{REPORT}", link(&run.folder))) { (run.system) } ", " (run.workload) } } }
+                summary { (group.len()) " more runs that failed to recover from " (nemesis) " faults" }
+                ul { @for run in group { li { a href=(format!("{}/{REPORT}", encode_path(&run.folder))) { (run.system) } ", " (run.workload) } } }
             }
         }
     }
 }
 
 /// The fields; a file hides them until the script is there that they need, and who serves it answers them itself.
-fn form(runs: &[&Run], question: Option<&Question>) -> Markup {
-    let asked = question.cloned().unwrap_or_default();
-    let values = |of: fn(&Run) -> Vec<&str>| runs.iter().flat_map(|run| of(run)).collect::<BTreeSet<_>>();
+fn filter_form(runs: &[&Run], filter: Option<&RunFilter>) -> Markup {
+    let current_filter = filter.cloned().unwrap_or_default();
+    let distinct_values =
+        |field: fn(&Run) -> Vec<&str>| runs.iter().flat_map(|run| field(run)).collect::<BTreeSet<_>>();
     let lists = [
-        ("system", &asked.system, values(|run| vec![&run.system])),
-        ("workload", &asked.workload, values(|run| vec![&run.workload])),
-        ("nemesis", &asked.nemesis, values(|run| vec![&run.nemesis])),
-        ("verdict", &asked.verdict, values(|run| vec![run.verdict.word()])),
-        ("anomaly", &asked.anomaly, values(|run| run.anomalies.iter().map(String::as_str).collect())),
+        ("system", &current_filter.system, distinct_values(|run| vec![&run.system])),
+        ("workload", &current_filter.workload, distinct_values(|run| vec![&run.workload])),
+        ("nemesis", &current_filter.nemesis, distinct_values(|run| vec![&run.nemesis])),
+        ("verdict", &current_filter.verdict, distinct_values(|run| vec![run.verdict.as_str()])),
+        ("anomaly", &current_filter.anomaly, distinct_values(|run| run.anomalies.iter().map(String::as_str).collect())),
     ];
     html! {
-        form.filters hidden[question.is_none()] role="search" {
-            label { "Search " input type="search" name="search" autocomplete="off" value=(asked.search); }
-            @for (name, chosen, values) in &lists {
+        form.filters hidden[filter.is_none()] role="search" {
+            label { "Search " input type="search" name="search" autocomplete="off" value=(current_filter.search); }
+            @for (name, selection, distinct_values) in &lists {
                 label {
                     (name) " "
                     select name=(name) {
                         option value="" { "any" }
-                        @for value in values { option value=(value) selected[chosen.as_str() == *value] { (option_label(name, value)) } }
+                        @for value in distinct_values { option value=(value) selected[selection.as_str() == *value] { (option_label(name, value)) } }
                     }
                 }
             }
-            @if question.is_some() {
+            @if filter.is_some() {
                 noscript {
                     label { "Sort by " select name="sort" {
-                        @for column in COLUMNS { option selected[asked.sort == column.name] { (column.name) } }
+                        @for column in COLUMNS { option selected[current_filter.sort == column.name] { (column.name) } }
                     } }
-                    label { input type="checkbox" name="down" value="true" checked[asked.down]; " descending" }
+                    label { input type="checkbox" name="down" value="true" checked[current_filter.down]; " descending" }
                     button { "Apply" }
                 }
             }
@@ -236,13 +242,13 @@ fn option_label<'v>(filter: &str, value: &'v str) -> &'v str {
     }
 }
 
-fn list(runs: &[&Run], question: Option<&Question>) -> Markup {
-    let is_hidden = |run: &Run| question.is_some_and(|question| !question.wants(run));
+fn runs_table(runs: &[&Run], filter: Option<&RunFilter>) -> Markup {
+    let is_hidden = |run: &Run| filter.is_some_and(|filter| !filter.matches(run));
     html! {
         div.scroll tabindex="0" role="group" aria-label="Runs" {
             table.numbers.sortable {
                 caption { "Runs" }
-                thead { tr { (sortable::heads(COLUMNS)) th.words scope="col" { "files" } } }
+                thead { tr { (sortable::render_headings(COLUMNS)) th.words scope="col" { "files" } } }
                 tbody { @for run in runs { (row(run, is_hidden(run))) } }
             }
         }
@@ -253,24 +259,23 @@ fn row(run: &Run, is_hidden: bool) -> Markup {
     let anomalies: Vec<String> =
         run.anomalies.iter().map(|anomaly| anomaly.replace(char::is_whitespace, "-")).collect();
     // The links to all files stand last, where a narrow window does not show them.
-    let report = format!("{}/{REPORT}", link(&run.folder));
+    let report = format!("{}/{REPORT}", encode_path(&run.folder));
     let report = run.files.contains(&REPORT).then_some(report.as_str());
     html! {
-        tr hidden[is_hidden] class=(run.verdict.word()) data-system=(run.system) data-workload=(run.workload)
-            data-nemesis=(run.nemesis) data-verdict=(run.verdict.word()) data-anomaly=(anomalies.join(" ")) {
-            (sortable::cells(COLUMNS, run, report))
+        tr hidden[is_hidden] class=(run.verdict.as_str()) data-system=(run.system) data-workload=(run.workload)
+            data-nemesis=(run.nemesis) data-verdict=(run.verdict.as_str()) data-anomaly=(anomalies.join(" ")) {
+            (sortable::render_cells(COLUMNS, run, report))
             td.files { @for (file, name) in FILES.iter().filter(|(file, _)| run.files.contains(file)) {
-                a href=(format!("{}/{file}", link(&run.folder))) download[*file == "capsule.json"] { (name) } " "
+                a href=(format!("{}/{file}", encode_path(&run.folder))) download[*file == "capsule.json"] { (name) } " "
             } }
         }
     }
 }
 
 /// A folder as a relative link: what is not plain in it is encoded, so that no name becomes a scheme or a question.
-pub(super) fn link(folder: &str) -> String {
-    let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_./".contains(&byte);
-    folder
-        .bytes()
-        .map(|byte| if is_plain(byte) { char::from(byte).to_string() } else { format!("%{byte:02X}") })
+pub(super) fn encode_path(dir: &str) -> String {
+    let is_url_safe = |byte: u8| byte.is_ascii_alphanumeric() || b"-_./".contains(&byte);
+    dir.bytes()
+        .map(|byte| if is_url_safe(byte) { char::from(byte).to_string() } else { format!("%{byte:02X}") })
         .collect()
 }

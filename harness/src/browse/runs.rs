@@ -7,12 +7,12 @@ use std::path::{Path, PathBuf};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use super::known::Known;
-use crate::judge::{Overall, Results, attempted};
+use super::cache::RunCache;
+use crate::judge::{Overall, Results, total_operations};
 use crate::untrusted;
 
 /// Folders are looked through to this depth.
-const DEEPEST: usize = 3;
+const MAX_DEPTH: usize = 3;
 
 /// The page that tells a run.
 pub(super) const REPORT: &str = "report.html";
@@ -22,7 +22,7 @@ pub(super) const FILES: [(&str, &str); 4] =
     [(REPORT, "report"), ("history.jsonl", "history"), ("log.txt", "log"), ("capsule.json", "capsule")];
 
 /// The longest name that is shown, in characters: longer ones are nobody's, or have an end that is shown in the report.
-const LONGEST_NAME: usize = 80;
+const MAX_NAME_CHARS: usize = 80;
 
 /// A run, as a row of the index shows it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -63,61 +63,61 @@ pub struct Runs {
 
 impl Runs {
     /// Those below `root/below`, for every `below`; their folders are given from `root`. Links are not followed.
-    pub fn below(root: &Path, below: &[&str]) -> io::Result<Runs> {
-        Ok(Runs::below_but(root, below, &mut Known::default()))
+    pub fn scan(root: &Path, below: &[&str]) -> io::Result<Runs> {
+        Ok(Runs::scan_cached(root, below, &mut RunCache::default()))
     }
 
     /// The same, without a look into the files of those that are known.
-    pub(super) fn below_but(root: &Path, below: &[&str], known: &mut Known) -> Runs {
+    pub(super) fn scan_cached(root: &Path, subdirs: &[&str], cache: &mut RunCache) -> Runs {
         let mut runs = Runs::default();
-        for part in below {
-            let folder = root.join(part);
-            if folder.is_dir() {
-                runs.look_through(root, &folder, 0, known);
+        for subdir in subdirs {
+            let dir = root.join(subdir);
+            if dir.is_dir() {
+                runs.scan_dir(root, &dir, 0, cache);
             }
         }
         runs
     }
 
-    fn look_through(&mut self, root: &Path, folder: &Path, depth: usize, known: &mut Known) {
-        if folder.join("capsule.json").is_file() {
-            let name = name(root, folder);
-            match known.run(folder, &name) {
+    fn scan_dir(&mut self, root: &Path, dir: &Path, depth: usize, cache: &mut RunCache) {
+        if dir.join("capsule.json").is_file() {
+            let name = relative_name(root, dir);
+            match cache.get_or_read(dir, &name) {
                 Ok(run) => self.all.push(run),
                 Err(reason) => self.unreadable.push((name, reason)),
             }
             return;
         }
-        if depth == DEEPEST {
+        if depth == MAX_DEPTH {
             return;
         }
         // One that can't be read, or is gone by now, hides no other.
-        match folders(folder) {
-            Ok(inner) => inner.iter().for_each(|inner| self.look_through(root, inner, depth + 1, known)),
+        match list_subdirs(dir) {
+            Ok(subdirs) => subdirs.iter().for_each(|subdirs| self.scan_dir(root, subdirs, depth + 1, cache)),
             Err(error) if error.kind() == io::ErrorKind::NotFound => {}
-            Err(error) => self.unreadable.push((name(root, folder), error.to_string())),
+            Err(error) => self.unreadable.push((relative_name(root, dir), error.to_string())),
         }
     }
 }
 
 /// The folders in a folder that a run may be in, in the order of their names.
-fn folders(folder: &Path) -> io::Result<Vec<PathBuf>> {
-    let mut inner = Vec::new();
-    for entry in fs::read_dir(folder)? {
+fn list_subdirs(dir: &Path) -> io::Result<Vec<PathBuf>> {
+    let mut subdirs = Vec::new();
+    for entry in fs::read_dir(dir)? {
         let entry = entry?;
         let name = entry.file_name();
-        let is_ours = name.to_str().is_some_and(|name| !name.starts_with('.') && !name.ends_with(".unfinished"));
-        if is_ours && entry.file_type().is_ok_and(|kind| kind.is_dir()) {
-            inner.push(entry.path());
+        let is_candidate = name.to_str().is_some_and(|name| !name.starts_with('.') && !name.ends_with(".unfinished"));
+        if is_candidate && entry.file_type().is_ok_and(|kind| kind.is_dir()) {
+            subdirs.push(entry.path());
         }
     }
-    inner.sort_unstable();
-    Ok(inner)
+    subdirs.sort_unstable();
+    Ok(subdirs)
 }
 
-fn name(root: &Path, folder: &Path) -> String {
-    let inner = folder.strip_prefix(root).unwrap_or(folder);
-    inner.components().map(|part| part.as_os_str().to_string_lossy()).collect::<Vec<_>>().join("/")
+fn relative_name(root: &Path, dir: &Path) -> String {
+    let relative_path = dir.strip_prefix(root).unwrap_or(dir);
+    relative_path.components().map(|part| part.as_os_str().to_string_lossy()).collect::<Vec<_>>().join("/")
 }
 
 /// What the index needs of a capsule. It is not checked: it may be of a system that is not registered here.
@@ -136,45 +136,45 @@ struct Plan {
 }
 
 /// The run in a folder, by what its files tell.
-pub(super) fn run(folder: &Path, name: &str) -> Result<Run, String> {
-    let Capsule { verdict, plan } = json(&folder.join("capsule.json"))?;
-    let results: Results = json(&folder.join("results.json"))?;
+pub(super) fn read_run(dir: &Path, name: &str) -> Result<Run, String> {
+    let Capsule { verdict, plan } = read_json(&dir.join("capsule.json"))?;
+    let results: Results = read_json(&dir.join("results.json"))?;
     let mut anomalies: Vec<String> = Vec::new();
     let stuck = results.stuck.iter().map(|_| "stuck");
     for anomaly in results.evidence().map(|(_, evidence)| evidence.anomaly.as_str()).chain(stuck) {
-        let anomaly = shown(anomaly);
+        let anomaly = sanitize_name(anomaly);
         if !anomalies.contains(&anomaly) {
             anomalies.push(anomaly);
         }
     }
     let overall = &results.stats.overall;
-    let hits = results.effects.iter().filter(|effect| effect.is_effective()).count();
+    let effective_faults = results.effects.iter().filter(|effect| effect.is_effective()).count();
     Ok(Run {
         folder: name.to_owned(),
-        system: shown(&plan.system),
-        workload: shown(&plan.workload),
-        nemesis: shown(&plan.nemesis),
+        system: sanitize_name(&plan.system),
+        workload: sanitize_name(&plan.workload),
+        nemesis: sanitize_name(&plan.nemesis),
         seed: plan.seed,
         verdict,
         anomalies,
-        operations: attempted(overall),
+        operations: total_operations(overall),
         answered_permille: overall.availability_permille,
-        faults: (hits, results.effects.len()),
-        files: files(folder),
+        faults: (effective_faults, results.effects.len()),
+        files: existing_files(dir),
     })
 }
 
 /// Which of the files that are served a folder has.
-pub(super) fn files(folder: &Path) -> Vec<&'static str> {
-    FILES.iter().map(|(file, _)| *file).filter(|file| folder.join(file).is_file()).collect()
+pub(super) fn existing_files(dir: &Path) -> Vec<&'static str> {
+    FILES.iter().map(|(file, _)| *file).filter(|file| dir.join(file).is_file()).collect()
 }
 
 /// A name from a file that may be untrusted.
-fn shown(name: &str) -> String {
-    untrusted::shown(name, LONGEST_NAME)
+fn sanitize_name(name: &str) -> String {
+    untrusted::sanitize(name, MAX_NAME_CHARS)
 }
 
-fn json<T: DeserializeOwned>(path: &Path) -> Result<T, String> {
+fn read_json<T: DeserializeOwned>(path: &Path) -> Result<T, String> {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
-    untrusted::json(path).map_err(|error| format!("{name}: {error}"))
+    untrusted::read_json(path).map_err(|error| format!("{name}: {error}"))
 }

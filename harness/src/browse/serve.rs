@@ -17,12 +17,12 @@ use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::get;
 use tokio::net::TcpListener;
 
-use super::anew;
+use super::filter::RunFilter;
 use super::index;
-use super::inside::inside;
-use super::question::Question;
+use super::regenerate;
+use super::resolve::resolve_under;
 use super::runs::{REPORT, Runs};
-use crate::report::layout::{TABLE_SCRIPT, policy};
+use crate::report::layout::{TABLE_SCRIPT, content_security_policy};
 use crate::untrusted;
 use netsplit_compare::lessons;
 
@@ -41,17 +41,17 @@ pub async fn serve(listener: TcpListener, root: PathBuf) -> io::Result<()> {
 /// What is answered.
 pub(super) fn router(root: PathBuf) -> Router {
     Router::new()
-        .route("/", get(runs))
-        .route("/{*path}", get(file))
-        .layer(middleware::from_fn(guarded))
+        .route("/", get(serve_index))
+        .route("/{*path}", get(serve_file))
+        .layer(middleware::from_fn(security_middleware))
         .with_state(Arc::new(root))
 }
 
 type Root = State<Arc<PathBuf>>;
 
 /// The index of what is there now.
-async fn runs(State(root): Root, Query(question): Query<Question>) -> Response {
-    match Runs::below(&root, &[""]) {
+async fn serve_index(State(root): Root, Query(filter): Query<RunFilter>) -> Response {
+    match Runs::scan(&root, &[""]) {
         Ok(mut runs) => {
             for run in &mut runs.all {
                 // Its report is made when it is opened.
@@ -59,70 +59,74 @@ async fn runs(State(root): Root, Query(question): Query<Question>) -> Response {
                     run.files.insert(0, REPORT);
                 }
             }
-            question.sort(&mut runs.all);
-            page(index::page(&root, &runs, Some(&question)).into_bytes(), true)
+            filter.sort(&mut runs.all);
+            html_response(index::page(&root, &runs, Some(&filter)).into_bytes(), true)
         }
         Err(error) => (StatusCode::INTERNAL_SERVER_ERROR, format!("{}: {error}\n", root.display())).into_response(),
     }
 }
 
 /// A file; of a folder its report.
-async fn file(State(root): Root, Asked(path): Asked<String>) -> Response {
-    let Some(found) = inside(&root, &path) else {
-        let folder = path.strip_suffix("/report.html").and_then(|folder| inside(&root, folder));
-        let Some(folder) = folder.filter(|folder| anew::is_possible(folder)) else { return absent() };
-        let made = anew::report(&folder).await;
-        return made.map_or_else(
-            |why| (StatusCode::UNPROCESSABLE_ENTITY, format!("{why}\n")).into_response(),
-            |bytes| page(bytes, false),
+async fn serve_file(State(root): Root, Asked(path): Asked<String>) -> Response {
+    let Some(resolved_path) = resolve_under(&root, &path) else {
+        let dir = path.strip_suffix("/report.html").and_then(|dir| resolve_under(&root, dir));
+        let Some(dir) = dir.filter(|dir| regenerate::has_missing_report(dir)) else { return not_found() };
+        let report_result = regenerate::report(&dir).await;
+        return report_result.map_or_else(
+            |message| (StatusCode::UNPROCESSABLE_ENTITY, format!("{message}\n")).into_response(),
+            |bytes| html_response(bytes, false),
         );
     };
-    if found.is_dir() {
-        let is_run = found.join("report.html").is_file() || anew::is_possible(&found);
-        let report = format!("/{}/report.html", index::link(path.trim_end_matches('/')));
-        return if is_run { Redirect::temporary(&report).into_response() } else { absent() };
+    if resolved_path.is_dir() {
+        let is_run = resolved_path.join("report.html").is_file() || regenerate::has_missing_report(&resolved_path);
+        let report = format!("/{}/report.html", index::encode_path(path.trim_end_matches('/')));
+        return if is_run { Redirect::temporary(&report).into_response() } else { not_found() };
     }
-    match fs::metadata(&found) {
-        Ok(about) if about.len() > LARGEST_FILE_BYTES => too_large(&found),
-        _ => untrusted::bytes(&found, LARGEST_FILE_BYTES).map_or_else(|_| absent(), |bytes| with_kind(&found, bytes)),
+    match fs::metadata(&resolved_path) {
+        Ok(metadata) if metadata.len() > MAX_FILE_BYTES => too_large(&resolved_path),
+        _ => untrusted::read_bytes(&resolved_path, MAX_FILE_BYTES)
+            .map_or_else(|_| not_found(), |bytes| file_response(&resolved_path, bytes)),
     }
 }
 
 /// The largest file that is served: it is held in memory, and no browser shows a longer text.
-const LARGEST_FILE_BYTES: u64 = 256 << 20;
+const MAX_FILE_BYTES: u64 = 256 << 20;
 
 fn too_large(path: &Path) -> Response {
     let description = format!("{} is too large for a browser. Open the file directly.\n", path.display());
     (StatusCode::PAYLOAD_TOO_LARGE, description).into_response()
 }
 
-fn absent() -> Response {
+fn not_found() -> Response {
     (StatusCode::NOT_FOUND, "not found\n").into_response()
 }
 
-fn page(bytes: Vec<u8>, may_ask: bool) -> Response {
+fn html_response(bytes: Vec<u8>, allow_forms: bool) -> Response {
     let scripts =
         [crate::report::SCRIPTS, &[TABLE_SCRIPT, netsplit_compare::comparison::page::SCRIPT, lessons::SCRIPT]].concat();
     let headers = [
         (header::CONTENT_TYPE, "text/html; charset=utf-8".to_owned()),
-        (header::CONTENT_SECURITY_POLICY, format!("{}; frame-ancestors 'none'", policy(&scripts, may_ask))),
+        (
+            header::CONTENT_SECURITY_POLICY,
+            format!("{}; frame-ancestors 'none'", content_security_policy(&scripts, allow_forms)),
+        ),
     ];
     (headers, bytes).into_response()
 }
 
 /// A page as a page, text as text, and anything else as something to be kept.
-fn with_kind(path: &Path, bytes: Vec<u8>) -> Response {
-    let kind = match path.extension().and_then(|extension| extension.to_str()) {
-        Some("html") => return page(bytes, false),
+fn file_response(path: &Path, bytes: Vec<u8>) -> Response {
+    let content_type = match path.extension().and_then(|extension| extension.to_str()) {
+        Some("html") => return html_response(bytes, false),
         Some("json") => "application/json",
         Some("txt" | "jsonl" | "md" | "csv") => "text/plain; charset=utf-8",
         _ => return ([(header::CONTENT_DISPOSITION, "attachment")], bytes).into_response(),
     };
-    ([(header::CONTENT_TYPE, kind)], bytes).into_response()
+    ([(header::CONTENT_TYPE, content_type)], bytes).into_response()
 }
 
 /// What every answer says, and who gets none.
-async fn guarded(request: Request, next: Next) -> Response {
+async fn security_middleware(request: Request, next: Next) -> Response {
     let host = request.headers().get(header::HOST).and_then(|host| host.to_str().ok()).unwrap_or_default();
     let name = host.rsplit_once(':').map_or(host, |(name, _port)| name);
     if !["127.0.0.1", "localhost"].contains(&name) {
@@ -130,13 +134,13 @@ async fn guarded(request: Request, next: Next) -> Response {
             .into_response();
     }
     let mut response = next.run(request).await;
-    let says = [
+    let security_headers = [
         (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
         (header::REFERRER_POLICY, "no-referrer"),
         (header::CACHE_CONTROL, "no-store"),
         (HeaderName::from_static("cross-origin-resource-policy"), "same-origin"),
     ];
-    for (name, value) in says {
+    for (name, value) in security_headers {
         response.headers_mut().insert(name, header::HeaderValue::from_static(value));
     }
     response

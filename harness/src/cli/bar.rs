@@ -18,25 +18,25 @@ pub(super) fn progress(total: u64) -> ProgressBar {
 }
 
 /// A search for a smaller run, of which nobody knows how long it takes.
-pub(super) fn searching() -> ProgressBar {
+pub(super) fn shrink_spinner() -> ProgressBar {
     ProgressBar::new_spinner()
 }
 
 /// The smallest run so far.
-pub(super) fn found(bar: &ProgressBar, size: &Size, runs: usize) {
+pub(super) fn show_shrink_progress(bar: &ProgressBar, size: &Size, runs: usize) {
     let (faults, operations) = (count(size.faults, "fault"), count(size.operations, "operation"));
     bar.set_message(format!("shrinking: {faults}, {operations} after {}", count(runs, "run")));
     bar.tick();
 }
 
 /// Does `work` with so many jobs, which an interrupt stops, and shows how far each of its parts is.
-pub(super) fn with_bar<T>(at_a_time: usize, work: impl FnOnce(&Jobs<'_>, &ProgressBar) -> T) -> T {
+pub(super) fn with_bar<T>(parallelism: usize, work: impl FnOnce(&Jobs<'_>, &ProgressBar) -> T) -> T {
     let bar = progress(0);
-    let shown = |done, all| {
-        bar.set_length(all);
+    let update_bar = |done, total| {
+        bar.set_length(total);
         bar.set_position(done);
     };
-    let result = work(&Jobs { at_a_time, stop: &interrupt::came, progress: &shown }, &bar);
+    let result = work(&Jobs { at_a_time: parallelism, stop: &interrupt::stop_requested, progress: &update_bar }, &bar);
     bar.finish_and_clear();
     result
 }

@@ -1,8 +1,8 @@
 //! `netsplit bench`: how fast runs are on this machine, where the time goes, and what more nodes cost.
 
-use super::Failure;
-use super::output::say;
-use super::planted_bugs::tell_rows;
+use super::CliError;
+use super::output::print_info;
+use super::planted_bugs::emit_json_rows;
 use crate::plan::Config;
 use crate::registry::Registry;
 use netsplit_compare::speed::Speed;
@@ -51,53 +51,55 @@ const COLUMNS: [&str; 11] = [
 ];
 
 /// The standard run: all defaults, of the first system.
-pub(super) fn bench(arguments: &Arguments, registry: &Registry) -> Result<u8, Failure> {
-    let Some(config) = Config::first_of(registry) else { return Err(Failure::wrong_use("no system is registered")) };
-    let of = |nodes: usize, runs: u32| {
-        Speed::of(&Config { nodes, ..config.clone() }, runs, registry).map_err(Failure::wrong_use)
+pub(super) fn bench(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
+    let Some(config) = Config::for_first_system(registry) else {
+        return Err(CliError::usage("no system is registered"));
+    };
+    let measure = |nodes: usize, runs: u32| {
+        Speed::measure(&Config { nodes, ..config.clone() }, runs, registry).map_err(CliError::usage)
     };
     // The first run of a process also pays for what is set up once.
-    let five = config.nodes;
-    of(five, 1)?;
-    let usual = of(five, arguments.runs)?;
+    let default_nodes = config.nodes;
+    measure(default_nodes, 1)?;
+    let baseline = measure(default_nodes, arguments.runs)?;
     let mut table = Table::new(&COLUMNS);
     for nodes in &arguments.nodes {
-        let speed = if *nodes == five { usual } else { of(*nodes, arguments.runs)? };
-        table.rows.push(row(*nodes, &speed, &usual));
+        let speed = if *nodes == default_nodes { baseline } else { measure(*nodes, arguments.runs)? };
+        table.rows.push(format_row(*nodes, &speed, &baseline));
     }
-    say(&format!(
+    print_info(&format!(
         "system {}, faults {}, runs per cluster size: {}",
         config.system,
         config.nemesis.replace(',', "+"),
         arguments.runs
     ));
     for row in &table.rows {
-        say("");
+        print_info("");
         let cells = LABELS.iter().zip(row);
-        cells.for_each(|(name, value)| say(&format!("  {name:<34}{value:>10}")));
+        cells.for_each(|(name, value)| print_info(&format!("  {name:<34}{value:>10}")));
     }
-    say("");
-    say("Simulator overhead is the CPU time needed to simulate the same hosts while they are idle.");
-    tell_rows("bench", &table);
+    print_info("");
+    print_info("Simulator overhead is the CPU time needed to simulate the same hosts while they are idle.");
+    emit_json_rows("bench", &table);
     Ok(0)
 }
 
-fn row(nodes: usize, speed: &Speed, usual: &Speed) -> Vec<String> {
-    let (cpu, part) = (speed.cpu().as_secs_f64(), |part: f64| format!("{:.0}", 100.0 * part));
+fn format_row(nodes: usize, speed: &Speed, baseline: &Speed) -> Vec<String> {
+    let (cpu, percent) = (speed.cpu().as_secs_f64(), |percent: f64| format!("{:.0}", 100.0 * percent));
     let idle = speed.idle.as_secs_f64().min(speed.simulating.as_secs_f64());
     #[expect(clippy::cast_precision_loss, reason = "counts of a few runs")]
-    let per = |count: u64, seconds: f64| format!("{:.0}", count as f64 / seconds);
+    let rate = |count: u64, seconds: f64| format!("{:.0}", count as f64 / seconds);
     vec![
         nodes.to_string(),
-        format!("{:.1}", 1000.0 * speed.cpu_of_one()),
-        format!("{:.2}", speed.cpu_of_one() / usual.cpu_of_one()),
+        format!("{:.1}", 1000.0 * speed.cpu_seconds_per_run()),
+        format!("{:.2}", speed.cpu_seconds_per_run() / baseline.cpu_seconds_per_run()),
         format!("{:.0}", speed.simulated.as_secs_f64() / cpu),
-        format!("{:.0}", 60.0 / speed.cpu_of_one()),
-        per(speed.operations, cpu),
-        per(speed.messages, cpu),
-        per(speed.operations, speed.judging.as_secs_f64()),
-        part(idle / cpu),
-        part((speed.simulating.as_secs_f64() - idle) / cpu),
-        part((speed.drawing + speed.judging).as_secs_f64() / cpu),
+        format!("{:.0}", 60.0 / speed.cpu_seconds_per_run()),
+        rate(speed.operations, cpu),
+        rate(speed.messages, cpu),
+        rate(speed.operations, speed.judging.as_secs_f64()),
+        percent(idle / cpu),
+        percent((speed.simulating.as_secs_f64() - idle) / cpu),
+        percent((speed.drawing + speed.judging).as_secs_f64() / cpu),
     ]
 }

@@ -4,9 +4,9 @@ use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
 
-use super::output::{say, say_finding};
-use super::{Failure, interrupt, named_run, replay};
-use crate::capsule::capsule_of;
+use super::output::{print_important, print_info};
+use super::{CliError, interrupt, replay, run_path};
+use crate::capsule::capsule_path;
 use crate::registry::Registry;
 use crate::untrusted;
 use netsplit_campaign::commits;
@@ -30,7 +30,7 @@ Exit codes:
   130  interrupted";
 
 /// Done at every commit: `$0` replays the capsule `$1` after the commands `$2`. Of `git bisect run`, 125 passes a commit over.
-const STEP: &str = "\
+const STEP_SCRIPT: &str = "\
 (eval \"$2\") || exit 125
 \"$0\" replay \"$1\" --quiet
 case $? in 0|2) exit 0 ;; 1|3) exit 1 ;; *) exit 125 ;; esac";
@@ -54,100 +54,111 @@ pub(super) struct Arguments {
     build: String,
 }
 
-pub(super) fn bisect(arguments: &Arguments, registry: &Registry) -> Result<u8, Failure> {
-    let path = capsule_of(&named_run::path(arguments.run.as_deref())?);
+pub(super) fn bisect(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
+    let path = capsule_path(&run_path::resolve(arguments.run.as_deref())?);
     let good = match &arguments.good {
         Some(good) => good.clone(),
-        None => before(&path).ok_or_else(|| {
-            Failure::wrong_use("no good commit is known for this run; specify one with --good COMMIT")
-        })?,
+        None => previous_campaign_commit(&path)
+            .ok_or_else(|| CliError::usage("no good commit is known for this run; specify one with --good COMMIT"))?,
     };
-    let [good, bad] = [&good, &arguments.bad].map(|name| commit(name));
+    let [good, bad] = [&good, &arguments.bad].map(|name| resolve_commit(name));
     let (good, bad) = (good?, bad?);
     if !git(&["status", "--porcelain", "--untracked-files=no"])?.stdout.is_empty() {
-        return Err(Failure::wrong_use(
-            "the working tree has uncommitted changes; commit or stash them before bisecting",
-        ));
+        return Err(CliError::usage("the working tree has uncommitted changes; commit or stash them before bisecting"));
     }
-    let program = std::env::current_exe().map_err(Failure::harness)?;
+    let program = std::env::current_exe().map_err(CliError::internal)?;
     // Earlier commits may not have the capsule.
-    let folder = tempfile::tempdir().map_err(Failure::harness)?;
-    let kept = folder.path().join("bug.json");
-    keep(&path, &kept, registry)?;
-    interrupt::listen("restoring the original checkout");
-    answered(&["bisect", "start", &bad, &good])?;
-    let run =
-        [OsStr::new("sh"), "-c".as_ref(), STEP.as_ref(), program.as_ref(), kept.as_ref(), arguments.build.as_ref()];
-    let ended = command(&["bisect", "run"]).args(run).stdin(Stdio::null()).stderr(Stdio::inherit()).output();
-    let first = answered(&["rev-parse", "--verify", "--quiet", "refs/bisect/bad"]);
-    answered(&["bisect", "reset"])?;
-    if interrupt::came() {
-        return Err(Failure {
+    let temp_dir = tempfile::tempdir().map_err(CliError::internal)?;
+    let capsule_copy = temp_dir.path().join("bug.json");
+    save_regression_test(&path, &capsule_copy, registry)?;
+    interrupt::install_handlers("restoring the original checkout");
+    git_stdout(&["bisect", "start", &bad, &good])?;
+    let step_command = [
+        OsStr::new("sh"),
+        "-c".as_ref(),
+        STEP_SCRIPT.as_ref(),
+        program.as_ref(),
+        capsule_copy.as_ref(),
+        arguments.build.as_ref(),
+    ];
+    let bisect_output =
+        git_command(&["bisect", "run"]).args(step_command).stdin(Stdio::null()).stderr(Stdio::inherit()).output();
+    let first_bad_commit = git_stdout(&["rev-parse", "--verify", "--quiet", "refs/bisect/bad"]);
+    git_stdout(&["bisect", "reset"])?;
+    if interrupt::stop_requested() {
+        return Err(CliError {
             exit_code: interrupt::INTERRUPTED,
             message: "interrupted; the original checkout was restored".into(),
         });
     }
-    let ended = ended.map_err(Failure::harness)?;
-    if !ended.status.success() {
-        say_finding("cannot determine the first bad commit, because some candidate commits could not be built or run");
-        say(String::from_utf8_lossy(&ended.stdout).trim_end());
+    let bisect_output = bisect_output.map_err(CliError::internal)?;
+    if !bisect_output.status.success() {
+        print_important(
+            "cannot determine the first bad commit, because some candidate commits could not be built or run",
+        );
+        print_info(String::from_utf8_lossy(&bisect_output.stdout).trim_end());
         return Ok(2);
     }
-    say_finding(&answered(&["show", "--no-patch", "--format=first bad commit: %H%n%an, %as: %s", &first?])?);
+    print_important(&git_stdout(&[
+        "show",
+        "--no-patch",
+        "--format=first bad commit: %H%n%an, %as: %s",
+        &first_bad_commit?,
+    ])?);
     Ok(0)
 }
 
 /// Keeps the run at `path` for the bug that it shows now.
-fn keep(path: &Path, kept: &Path, registry: &Registry) -> Result<(), Failure> {
+fn save_regression_test(path: &Path, capsule_copy: &Path, registry: &Registry) -> Result<(), CliError> {
     let (capsule, trial) = replay::rerun(path, registry)?;
     if trial.signatures().is_empty() && capsule.bug.is_none() {
-        return Err(Failure::wrong_use(format!(
+        return Err(CliError::usage(format!(
             "{}: this run does not fail at the current commit; check out a commit that has the bug",
             path.display()
         )));
     }
-    let written = regressions::keep(kept, path, capsule, &trial);
-    written.map(drop).map_err(|error| Failure::harness(format!("{}: {error}", kept.display())))
+    let result = regressions::save(capsule_copy, path, capsule, &trial);
+    result.map(drop).map_err(|error| CliError::internal(format!("{}: {error}", capsule_copy.display())))
 }
 
 /// The commit of the campaign before the one that found the run at `path`, if it is new in that one.
-fn before(path: &Path) -> Option<String> {
+fn previous_campaign_commit(path: &Path) -> Option<String> {
     let campaign = path.parent()?.parent()?.parent()?;
     let name = path.parent()?.file_name()?.to_string_lossy().into_owned();
-    let outcome: Outcome = untrusted::json(&campaign.join("results.json")).ok()?;
-    let is_it = |folder: &String| folder.ends_with(&format!("/{name}"));
-    let title = outcome.findings.iter().find(|finding| finding.folder.as_ref().is_some_and(is_it))?.title();
+    let outcome: Outcome = untrusted::read_json(&campaign.join("results.json")).ok()?;
+    let is_run_dir = |dir: &String| dir.ends_with(&format!("/{name}"));
+    let title = outcome.findings.iter().find(|finding| finding.folder.as_ref().is_some_and(is_run_dir))?.title();
     let since = outcome.since.filter(|since| since.new.iter().any(|change| change.finding == title))?;
-    commits::plain(&since.commit?).map(str::to_owned)
+    commits::parse_hash(&since.commit?).map(str::to_owned)
 }
 
 /// The whole number of the commit that somebody names.
-fn commit(name: &str) -> Result<String, Failure> {
-    let found = git(&["rev-parse", "--verify", "--quiet", "--end-of-options", &format!("{name}^{{commit}}")])?;
-    let commit = String::from_utf8_lossy(&found.stdout).trim().to_owned();
-    if found.status.success() {
+fn resolve_commit(name: &str) -> Result<String, CliError> {
+    let output = git(&["rev-parse", "--verify", "--quiet", "--end-of-options", &format!("{name}^{{commit}}")])?;
+    let commit = String::from_utf8_lossy(&output.stdout).trim().to_owned();
+    if output.status.success() {
         return Ok(commit);
     }
-    Err(Failure::wrong_use(format!("`{}` is not a commit in the current git repository", name.escape_debug())))
+    Err(CliError::usage(format!("`{}` is not a commit in the current git repository", name.escape_debug())))
 }
 
 /// What git says to this; an `Err` if it refuses.
-fn answered(arguments: &[&str]) -> Result<String, Failure> {
+fn git_stdout(arguments: &[&str]) -> Result<String, CliError> {
     let output = git(arguments)?;
     if output.status.success() {
         return Ok(String::from_utf8_lossy(&output.stdout).trim_end().to_owned());
     }
-    let (what, why) = (arguments.join(" "), String::from_utf8_lossy(&output.stderr).trim_end().to_owned());
-    Err(Failure::harness(format!("git {what}: {why}")))
+    let (command_line, stderr) = (arguments.join(" "), String::from_utf8_lossy(&output.stderr).trim_end().to_owned());
+    Err(CliError::internal(format!("git {command_line}: {stderr}")))
 }
 
-fn git(arguments: &[&str]) -> Result<Output, Failure> {
-    command(arguments).output().map_err(|error| {
-        Failure::wrong_use(format!("cannot run git: {error}; check that git is installed and on the PATH"))
+fn git(arguments: &[&str]) -> Result<Output, CliError> {
+    git_command(arguments).output().map_err(|error| {
+        CliError::usage(format!("cannot run git: {error}; check that git is installed and on the PATH"))
     })
 }
 
-fn command(arguments: &[&str]) -> Command {
+fn git_command(arguments: &[&str]) -> Command {
     let mut git = Command::new("git");
     git.args(arguments);
     git

@@ -6,16 +6,16 @@ use std::path::{Path, PathBuf};
 use clap::builder::{PossibleValue, PossibleValuesParser};
 use netsplit_checker::compact::HistorySize;
 use netsplit_checker::formats::{Format, Imported};
-use netsplit_checker::judge::{self, Judgement, Unjudged};
+use netsplit_checker::judge::{self, JudgeError, Judgement};
 use netsplit_checker::linearizable::{Engine, is_disagreement};
 use netsplit_checker::models::{Options, UnknownModel};
 use netsplit_checker::txn::Model;
 use netsplit_checker::{Actor, Cause, History, Kind, Verdict, fitting, lint};
 
-use super::output::{self, say, say_finding, warn};
-use super::{Failure, limits, own_run, plain, source};
-use crate::judge::overall;
-use crate::unknown::{meant, nearest};
+use super::output::{self, print_important, print_info, warn};
+use super::{CliError, fast_path, limits, netsplit_run, source};
+use crate::judge::overall_verdict;
+use crate::unknown::{closest_names, did_you_mean};
 use serde_json::json;
 
 /// Arguments of `check`.
@@ -50,7 +50,7 @@ pub(super) struct Arguments {
     input_format: Option<String>,
     /// Output format: text, or one JSON document per line
     // The identifier is the one of `output`, which this replaces: in version 0.1.0 it named the history's format too.
-    #[arg(long, value_parser = formats())]
+    #[arg(long, value_parser = format_parser())]
     format: Option<String>,
     /// Find the strongest consistency model that a register history satisfies
     #[arg(long, conflicts_with = "model")]
@@ -60,30 +60,30 @@ pub(super) struct Arguments {
     #[arg(long, conflicts_with_all = ["history", "model", "init", "ladder"])]
     manifest: Option<PathBuf>,
     /// Algorithm to use for checking linearizability
-    #[arg(long, value_enum, default_value_t = Decider::Own)]
-    engine: Decider,
+    #[arg(long, value_enum, default_value_t = EngineArg::Own)]
+    engine: EngineArg,
     #[command(flatten)]
     limits: limits::Arguments,
 }
 
 impl Arguments {
     fn history_format(&self) -> Option<Format> {
-        let of_0_1_0 = self.format.as_deref().filter(|name| !output::FORMATS.contains(name));
-        Some(self.input_format.as_deref().or(of_0_1_0)?.parse().expect("clap only accepts known format names"))
+        let legacy_format = self.format.as_deref().filter(|name| !output::FORMATS.contains(name));
+        Some(self.input_format.as_deref().or(legacy_format)?.parse().expect("clap only accepts known format names"))
     }
 }
 
 /// All that `--format` can be.
-fn formats() -> PossibleValuesParser {
-    let histories = Format::ALL.map(Format::name);
-    let known = |name: &&str| !output::FORMATS.contains(name);
-    let hidden = histories.into_iter().filter(known).map(|name| PossibleValue::new(name).hide(true));
+fn format_parser() -> PossibleValuesParser {
+    let history_formats = Format::ALL.map(Format::name);
+    let is_history_only = |name: &&str| !output::FORMATS.contains(name);
+    let hidden = history_formats.into_iter().filter(is_history_only).map(|name| PossibleValue::new(name).hide(true));
     PossibleValuesParser::new(output::FORMATS.into_iter().map(PossibleValue::new).chain(hidden))
 }
 
 /// [`Engine`] as an argument.
 #[derive(Clone, Copy, clap::ValueEnum)]
-enum Decider {
+enum EngineArg {
     /// netsplit's fast (near-linear-time) algorithm. Falls back to `general` for histories that the fast algorithm
     /// cannot handle
     Own,
@@ -95,218 +95,231 @@ enum Decider {
     Both,
 }
 
-impl From<Decider> for Engine {
-    fn from(decider: Decider) -> Engine {
-        match decider {
-            Decider::Own => Engine::Own,
-            Decider::General => Engine::General,
-            Decider::Porcupine => Engine::Porcupine,
-            Decider::Both => Engine::Both,
+impl From<EngineArg> for Engine {
+    fn from(arg: EngineArg) -> Engine {
+        match arg {
+            EngineArg::Own => Engine::Own,
+            EngineArg::General => Engine::General,
+            EngineArg::Porcupine => Engine::Porcupine,
+            EngineArg::Both => Engine::Both,
         }
     }
 }
 
-pub(super) fn check(arguments: &Arguments) -> Result<u8, Failure> {
-    let options = Options { engine: arguments.engine.into(), limits: arguments.limits.keep(), ..Options::default() };
+pub(super) fn check(arguments: &Arguments) -> Result<u8, CliError> {
+    let options = Options { engine: arguments.engine.into(), limits: arguments.limits.install(), ..Options::default() };
     let (init, format) = (arguments.init.as_deref(), arguments.history_format());
-    let Some(named) = arguments.history.as_deref() else {
+    let Some(input_path) = arguments.history.as_deref() else {
         return match &arguments.manifest {
             Some(manifest) => super::manifest::check(manifest, options),
-            None => Err(Failure::wrong_use("`check` needs a history file or --manifest")),
+            None => Err(CliError::usage("`check` needs a history file or --manifest")),
         };
     };
-    let history = source::file_of(named);
+    let history = source::resolve_history_file(input_path);
     if arguments.ladder {
         return super::ladder::check(&history, init, format, options.limits);
     }
     if let Some(model) = &arguments.model {
-        judge::knows(model, init).map_err(|error| unjudged(&error))?;
-        if let Some((judged, size)) = plain::judge(&history, model, init, format, options) {
-            return Ok(conclude(&history, model, &judged, size));
+        judge::validate_model(model, init).map_err(|error| model_usage_error(&error))?;
+        if let Some((judgement, size)) = fast_path::try_check(&history, model, init, format, options) {
+            return Ok(report_verdict(&history, model, &judgement, size));
         }
     }
-    let read = read(&history, format, arguments.model.as_deref())?;
-    if let (None, None, Some(case)) = (&arguments.model, init, own_run::of(&history)) {
-        return Ok(own_run::check(&history, &case, &read.history));
+    let imported = read_history(&history, format, arguments.model.as_deref())?;
+    if let (None, None, Some(case)) = (&arguments.model, init, netsplit_run::find_case(&history)) {
+        return Ok(netsplit_run::check(&history, &case, &imported.history));
     }
     let model = match &arguments.model {
         Some(model) => model.clone(),
-        None => found_model(&history, &read)?,
+        None => infer_model(&history, &imported)?,
     };
-    has_operations(&history, &model, &read.history)?;
-    let judged = judge_read(&history, &read, &model, init, options)?;
-    tell_remarks(&history, &judge::remarks(&model, init, &read.history));
-    Ok(conclude(&history, &model, &judged, size(&read.history)))
+    validate_operations(&history, &model, &imported.history)?;
+    let judgement = check_imported(&history, &imported, &model, init, options)?;
+    print_warnings(&history, &judge::remarks(&model, init, &imported.history));
+    Ok(report_verdict(&history, &model, &judgement, history_size(&imported.history)))
 }
 
 /// Tells the verdict; returns the exit code.
-pub(super) fn conclude(path: &Path, model: &str, judged: &Judgement, size: HistorySize) -> u8 {
-    tell(model, judged, &in_words(size));
-    let exit_code = overall(&judged.verdict).exit_code();
-    let document = json!({ "file": path, "model": model, "exit_code": exit_code, "verdict": judged.verdict });
-    output::tell("verdict", &document);
+pub(super) fn report_verdict(path: &Path, model: &str, judgement: &Judgement, size: HistorySize) -> u8 {
+    print_verdict(model, judgement, &format_size(size));
+    let exit_code = overall_verdict(&judgement.verdict).exit_code();
+    let document = json!({ "file": path, "model": model, "exit_code": exit_code, "verdict": judgement.verdict });
+    output::emit_json("verdict", &document);
     exit_code
 }
 
 /// The model where none is named; its name is printed.
-fn found_model(path: &Path, read: &Imported) -> Result<String, Failure> {
-    let Some((model, why)) = source::model_of(path, &read.history) else {
-        let fitting = fitting::models(&read.history);
-        let proposed = if fitting.is_empty() { String::new() } else { format!(", such as {}", fitting.join(" or ")) };
-        let what = "cannot infer the model from the operations; choose one with --model";
-        return Err(Failure::wrong_use(format!("{}: {what}{proposed}", source::shown(path))));
+fn infer_model(path: &Path, imported: &Imported) -> Result<String, CliError> {
+    let Some((model, reason)) = source::infer_model(path, &imported.history) else {
+        let candidates = fitting::models(&imported.history);
+        let suggestion =
+            if candidates.is_empty() { String::new() } else { format!(", such as {}", candidates.join(" or ")) };
+        let message = "cannot infer the model from the operations; choose one with --model";
+        return Err(CliError::usage(format!("{}: {message}{suggestion}", source::display_path(path))));
     };
-    warn(&format!("{}: using the model `{model}` because {why}; use --model to choose another", source::shown(path)));
-    fits_format(path, read, model)?;
+    warn(&format!(
+        "{}: using the model `{model}` because {reason}; use --model to choose another",
+        source::display_path(path)
+    ));
+    validate_format(path, imported, model)?;
     Ok(model.to_owned())
 }
 
 /// Refuses a model that lacks an operation of the history, if there is one that has them all.
-pub(super) fn has_operations(path: &Path, model: &str, history: &History) -> Result<(), Failure> {
-    let Some(stranger) = fitting::unknown_operation(model, history) else { return Ok(()) };
-    let others: Vec<String> = fitting::models(history).iter().map(|model| format!("`{model}`")).collect();
-    if others.is_empty() {
+pub(super) fn validate_operations(path: &Path, model: &str, history: &History) -> Result<(), CliError> {
+    let Some(unknown_op) = fitting::unknown_operation(model, history) else { return Ok(()) };
+    let alternatives: Vec<String> = fitting::models(history).iter().map(|model| format!("`{model}`")).collect();
+    if alternatives.is_empty() {
         return Ok(());
     }
-    let (path, stranger) = (source::shown(path), stranger.escape_debug());
-    let others = others.join(", ");
-    Err(Failure::wrong_use(format!(
-        "{path}: `{model}` has no operation `{stranger}`; the operations in this history fit {others}"
+    let (path, unknown_op) = (source::display_path(path), unknown_op.escape_debug());
+    let alternatives = alternatives.join(", ");
+    Err(CliError::usage(format!(
+        "{path}: `{model}` has no operation `{unknown_op}`; the operations in this history fit {alternatives}"
     )))
 }
 
 /// As many remarks on a history are printed.
-const REMARKS: usize = 5;
+const MAX_WARNINGS: usize = 5;
 
-pub(super) fn tell_remarks(path: &Path, remarks: &[String]) {
-    for remark in remarks.iter().take(REMARKS) {
-        warn(&format!("{}: warning: {remark}", source::shown(path)));
+pub(super) fn print_warnings(path: &Path, warnings: &[String]) {
+    for warning in warnings.iter().take(MAX_WARNINGS) {
+        warn(&format!("{}: warning: {warning}", source::display_path(path)));
     }
 }
 
 /// Reads, lints and judges one file.
-pub(super) fn judge_file(
+pub(super) fn check_file(
     path: &Path,
     model: &str,
     init: Option<&str>,
     format: Option<Format>,
     options: Options,
-) -> Result<Judgement, Failure> {
-    judge_read(path, &read(path, format, Some(model))?, model, init, options)
+) -> Result<Judgement, CliError> {
+    check_imported(path, &read_history(path, format, Some(model))?, model, init, options)
 }
 
 /// Judges a history that was read from a file.
-fn judge_read(
+fn check_imported(
     path: &Path,
-    read: &Imported,
+    imported: &Imported,
     model: &str,
     init: Option<&str>,
     options: Options,
-) -> Result<Judgement, Failure> {
-    let options = Options { final_from: read.final_from, ..options };
-    let mut judged = judge::judge(model, init, &read.history, options).map_err(|error| unjudged(&error))?;
-    let holds = |history: &History| {
-        judge::judge(model, init, history, options).is_ok_and(|judged| matches!(judged.verdict, Verdict::Valid { .. }))
+) -> Result<Judgement, CliError> {
+    let options = Options { final_from: imported.final_from, ..options };
+    let mut judgement =
+        judge::judge(model, init, &imported.history, options).map_err(|error| model_usage_error(&error))?;
+    let is_valid = |history: &History| {
+        judge::judge(model, init, history, options)
+            .is_ok_and(|judgement| matches!(judgement.verdict, Verdict::Valid { .. }))
     };
-    if let Some(why) = Some(&read.history)
-        .filter(|_| read.by_time && judged.verdict.is_invalid())
-        .and_then(|history| judge::clocks::set_right(history, holds))
+    if let Some(reason) = Some(&imported.history)
+        .filter(|_| imported.by_time && judgement.verdict.is_invalid())
+        .and_then(|history| judge::clocks::explain_by_clock_skew(history, is_valid))
     {
-        judged.verdict = Verdict::Unknown(Cause::Undecided(why));
+        judgement.verdict = Verdict::Unknown(Cause::Undecided(reason));
     }
-    for levels in [&mut judged.levels, &mut judged.proven] {
-        levels.retain(|level, _| read.real_time || !Model::named(level).is_some_and(Model::keeps_real_time));
+    for levels in [&mut judgement.levels, &mut judgement.proven] {
+        levels.retain(|level, _| imported.real_time || !Model::from_name(level).is_some_and(Model::respects_real_time));
     }
-    if let (true, Verdict::Unknown(cause)) = (is_disagreement(&judged.verdict), &judged.verdict) {
-        return Err(Failure::harness(format!(
+    if let (true, Verdict::Unknown(cause)) = (is_disagreement(&judgement.verdict), &judgement.verdict) {
+        return Err(CliError::internal(format!(
             "{}: {cause}; this is a bug in netsplit, so please report it with this history",
             path.display()
         )));
     }
-    Ok(judged)
+    Ok(judgement)
 }
 
 /// Reads and lints one file; one that can't be paired, or tells no times, is an error if the model needs that.
-pub(super) fn read(path: &Path, format: Option<Format>, model: Option<&str>) -> Result<Imported, Failure> {
-    let refused = |error: &dyn std::fmt::Display| Failure::wrong_use(format!("{}: {error}", source::shown(path)));
+pub(super) fn read_history(path: &Path, format: Option<Format>, model: Option<&str>) -> Result<Imported, CliError> {
+    let file_error =
+        |error: &dyn std::fmt::Display| CliError::usage(format!("{}: {error}", source::display_path(path)));
     let imported = limits::read(source::open(path)?, format).map_err(|error| match error.conversion_script() {
         Some(script) => {
-            let summary = refused(&error.to_string().trim_end_matches(&script).trim_end());
-            Failure { message: format!("{}\n{script}", summary.message), ..summary }
+            let summary = file_error(&error.to_string().trim_end_matches(&script).trim_end());
+            CliError { message: format!("{}\n{script}", summary.message), ..summary }
         }
-        None => refused(&error),
+        None => file_error(&error),
     })?;
     let lint = imported.lint();
     if let Some(model) = model {
-        fits_format(path, &imported, model)?;
+        validate_format(path, &imported, model)?;
     }
     let needs_pairs = model.is_none_or(judge::needs_pairs);
-    let error = if needs_pairs { lint.errors.first().cloned() } else { lint::first_other_answer(&imported.history) };
+    let error =
+        if needs_pairs { lint.errors.first().cloned() } else { lint::first_mismatched_completion(&imported.history) };
     if let Some(error) = error {
-        return Err(refused(&format!("malformed history: {error}")));
+        return Err(file_error(&format!("malformed history: {error}")));
     }
-    let remarks: Vec<String> =
+    let warnings: Vec<String> =
         imported.warnings.iter().cloned().chain(lint.warnings.iter().map(ToString::to_string)).collect();
-    tell_remarks(path, &remarks);
+    print_warnings(path, &warnings);
     Ok(imported)
 }
 
 /// Refuses a model that is about real time, of a format that tells none.
-fn fits_format(path: &Path, imported: &Imported, model: &str) -> Result<(), Failure> {
+fn validate_format(path: &Path, imported: &Imported, model: &str) -> Result<(), CliError> {
     if imported.real_time || !judge::needs_real_time(model) {
         return Ok(());
     }
-    Err(Failure::wrong_use(format!(
+    Err(CliError::usage(format!(
         "{}: the format `{}` has no timestamps, but `{model}` depends on real time; choose a level that does \
          not, such as `rw-register/strong-session-serializable` or `rw-register(session)/causal`",
-        source::shown(path),
+        source::display_path(path),
         imported.format.name()
     )))
 }
 
 /// Wrong use, with the name that was perhaps meant.
-pub(super) fn unjudged(error: &Unjudged) -> Failure {
-    Failure::wrong_use(match error {
-        Unjudged::Model(UnknownModel::Name(name)) => {
-            let near = nearest(name, judge::names()).join(", ");
+pub(super) fn model_usage_error(error: &JudgeError) -> CliError {
+    CliError::usage(match error {
+        JudgeError::Model(UnknownModel::Name(name)) => {
+            let similar_names = closest_names(name, judge::names()).join(", ");
             format!(
-                "unknown model `{}`{}; similar names are {near}. Run `netsplit list models` to see all models",
+                "unknown model `{}`{}; similar names are {similar_names}. Run `netsplit list models` to see all models",
                 name.escape_debug(),
-                meant(name, judge::names())
+                did_you_mean(name, judge::names())
             )
         }
-        Unjudged::Level { model, level } => format!("{error}{}", meant(level, judge::levels(model).into_iter())),
-        Unjudged::Model(UnknownModel::Initial { .. }) => error.to_string(),
+        JudgeError::Level { model, level } => {
+            format!("{error}{}", did_you_mean(level, judge::levels(model).into_iter()))
+        }
+        JudgeError::Model(UnknownModel::Initial { .. }) => error.to_string(),
     })
 }
 
 /// As many contradictions are printed unless all are asked for; a thousand broken objects are as bad as five.
-const TOLD: usize = 5;
+const MAX_PRINTED_VIOLATIONS: usize = 5;
 
-fn tell(model: &str, judged: &Judgement, size: &str) {
-    match &judged.verdict {
-        Verdict::Valid { vacuous: None } => say(&format!("valid: {model} ({size})")),
+fn print_verdict(model: &str, judgement: &Judgement, size: &str) {
+    match &judgement.verdict {
+        Verdict::Valid { vacuous: None } => print_info(&format!("valid: {model} ({size})")),
         Verdict::Valid { vacuous: Some(reason) } => {
-            say(&format!("inconclusive: {model}: the history is vacuous because {reason} ({size})"));
+            print_info(&format!("inconclusive: {model}: the history is vacuous because {reason} ({size})"));
         }
-        Verdict::Unknown(cause) => say(&format!("inconclusive: {model}: {cause} ({size})")),
-        Verdict::Invalid(all) => {
-            say_finding(&format!("invalid: violates {model} ({size})"));
-            let shown = if output::is_verbose() { all.len() } else { TOLD };
-            all.iter().take(shown).for_each(super::tell_evidence);
-            if all.len() > shown {
-                say_finding(&format!("  and {} more violations; use --verbose to list them all", all.len() - shown));
+        Verdict::Unknown(cause) => print_info(&format!("inconclusive: {model}: {cause} ({size})")),
+        Verdict::Invalid(violations) => {
+            print_important(&format!("invalid: violates {model} ({size})"));
+            let limit = if output::is_verbose() { violations.len() } else { MAX_PRINTED_VIOLATIONS };
+            violations.iter().take(limit).for_each(super::print_evidence);
+            if violations.len() > limit {
+                print_important(&format!(
+                    "  and {} more violations; use --verbose to list them all",
+                    violations.len() - limit
+                ));
             }
         }
     }
-    let holds = judge::strongest(&judged.proven);
-    if !holds.is_empty() {
-        say(&format!("strongest level that still holds: {}", holds.join(", ")));
+    let strongest_levels = judge::strongest(&judgement.proven);
+    if !strongest_levels.is_empty() {
+        print_info(&format!("strongest level that still holds: {}", strongest_levels.join(", ")));
     }
 }
 
 /// How much there was to judge.
-pub(super) fn size(history: &History) -> HistorySize {
+pub(super) fn history_size(history: &History) -> HistorySize {
     let (mut operations, mut processes, mut keys) = (0_u64, BTreeSet::new(), BTreeSet::new());
     for event in &history.events {
         if let Actor::Process(process) = event.process {
@@ -318,9 +331,9 @@ pub(super) fn size(history: &History) -> HistorySize {
     HistorySize { operations, processes: processes.len(), keys: keys.len() }
 }
 
-fn in_words(size: HistorySize) -> String {
-    let count = |n: u64, one: &str, many: &str| format!("{n} {}", if n == 1 { one } else { many });
-    let by = count(size.processes as u64, "process", "processes");
-    let on = if size.keys > 1 { format!(" on {} keys", size.keys) } else { String::new() };
-    format!("{} by {by}{on}", count(size.operations, "operation", "operations"))
+fn format_size(size: HistorySize) -> String {
+    let count = |n: u64, singular: &str, plural: &str| format!("{n} {}", if n == 1 { singular } else { plural });
+    let processes = count(size.processes as u64, "process", "processes");
+    let keys_suffix = if size.keys > 1 { format!(" on {} keys", size.keys) } else { String::new() };
+    format!("{} by {processes}{keys_suffix}", count(size.operations, "operation", "operations"))
 }

@@ -11,11 +11,11 @@ use netsplit_processes::kept_to_processor;
 
 use super::bar::progress;
 use super::config::{PlanArguments, seeds};
-use super::output::{self, say};
-use super::surroundings::Surroundings;
-use super::{Failure, cores, interrupt};
+use super::output::{self, print_info};
+use super::surroundings::PerturbedHost;
+use super::{CliError, cpu_count, interrupt};
 use crate::capsule::transcript::{Difference, transcript};
-use crate::cluster::{NO_REPLAY, ProgramCluster};
+use crate::cluster::{NO_REPLAY_REASON, ProgramCluster};
 use crate::pipeline::Trial;
 use crate::plan::Plan;
 use crate::plan::case::Case;
@@ -24,10 +24,10 @@ use netsplit_campaign::jobs::Jobs;
 use serde_json::json;
 
 /// The hidden command that one of the two processes is.
-pub(super) const RECORD: &str = "record";
+pub(super) const RECORD_COMMAND: &str = "record";
 
 /// The largest plan that `record` reads, in bytes.
-const LARGEST_PLAN_BYTES: u64 = 64 << 20;
+const MAX_PLAN_BYTES: u64 = 64 << 20;
 
 /// Arguments of `meta`.
 #[derive(clap::Args)]
@@ -43,36 +43,36 @@ pub(super) struct Arguments {
 }
 
 /// Exit code 0 if all agree; a difference is a failure of the harness, or of a system that brings its own entropy.
-pub(super) fn meta(arguments: &Arguments, registry: &Registry) -> Result<u8, Failure> {
-    interrupt::listen("stopping after the current runs finish");
+pub(super) fn check_determinism(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
+    interrupt::install_handlers("stopping after the current runs finish");
     let source = arguments.plan.source(registry)?;
-    if source.case(arguments.seed.start).map_err(Failure::wrong_use)?.cannot_repeat() {
-        return Err(Failure::wrong_use(NO_REPLAY));
+    if source.case(arguments.seed.start).map_err(CliError::usage)?.is_nondeterministic() {
+        return Err(CliError::usage(NO_REPLAY_REASON));
     }
     let total = arguments.seed.end - arguments.seed.start;
     let bar = progress(total);
-    let (mut same, mut failure) = (0, None);
-    let jobs = Jobs { at_a_time: cores(), stop: &interrupt::came, progress: &|_, _| () };
-    jobs.in_order(
+    let (mut passed_count, mut failure) = (0, None);
+    let jobs = Jobs { at_a_time: cpu_count(), stop: &interrupt::stop_requested, progress: &|_, _| () };
+    jobs.for_each_ordered(
         arguments.seed.clone(),
         |seed| {
-            let case = source.case(seed).map_err(Failure::wrong_use)?;
-            twice(&case)
+            let case = source.case(seed).map_err(CliError::usage)?;
+            run_twice(&case)
         },
-        |seed, ended| {
+        |seed, result| {
             bar.inc(1);
-            match ended {
+            match result {
                 Ok(Ok(lines)) => {
                     bar.suspend(|| {
-                        output::tell("meta", &json!({ "seed": seed, "same": true, "lines": lines }));
-                        say(&format!(
+                        output::emit_json("meta", &json!({ "seed": seed, "same": true, "lines": lines }));
+                        print_info(&format!(
                             "seed {seed:<6} deterministic: both runs produced the same {lines} events and messages"
                         ));
                     });
-                    same += 1;
+                    passed_count += 1;
                 }
                 Ok(Err(difference)) => {
-                    failure.get_or_insert(Failure::harness(format!("seed {seed}: {}", describe(&difference))));
+                    failure.get_or_insert(CliError::internal(format!("seed {seed}: {}", describe(&difference))));
                 }
                 Err(error) => {
                     failure.get_or_insert(error);
@@ -84,7 +84,9 @@ pub(super) fn meta(arguments: &Arguments, registry: &Registry) -> Result<u8, Fai
     bar.finish_and_clear();
     match failure {
         Some(failure) => Err(failure),
-        None if same < total => Err(interrupt::failure(&(arguments.seed.start + same..arguments.seed.end))),
+        None if passed_count < total => {
+            Err(interrupt::skipped_seeds_error(&(arguments.seed.start + passed_count..arguments.seed.end)))
+        }
         None => Ok(0),
     }
 }
@@ -95,54 +97,57 @@ pub(super) fn describe(difference: &Difference) -> String {
     format!("not deterministic: two runs first differ at line {}{lines}", difference.line)
 }
 
-/// The number of lines on which two processes agree, or their first difference. The second one has other [`Surroundings`].
+/// The number of lines on which two processes agree, or their first difference. The second one has other
+/// [`PerturbedHost`].
 #[expect(clippy::disallowed_methods, reason = "the second process must start at a different real time")]
-pub(super) fn twice(plan: &Plan) -> Result<Result<usize, Difference>, Failure> {
+pub(super) fn run_twice(plan: &Plan) -> Result<Result<usize, Difference>, CliError> {
     let plan = serde_json::to_vec(plan).expect("plans serialize to JSON");
-    let began = Instant::now();
-    let one = transcript_of(kept_to_processor(0, || start(&plan, None))?)?;
-    let surroundings = Surroundings::other_than_at(began).map_err(Failure::harness)?;
-    let other = transcript_of(kept_to_processor(1, || start(&plan, Some(surroundings.folder())))?)?;
-    Ok(Difference::first(&one, &other).map_or_else(|| Ok(one.lines().count()), Err))
+    let started_at = Instant::now();
+    let first_transcript = wait_for_transcript(kept_to_processor(0, || spawn_recorder(&plan, None))?)?;
+    let surroundings = PerturbedHost::start_after(started_at).map_err(CliError::internal)?;
+    let second_transcript =
+        wait_for_transcript(kept_to_processor(1, || spawn_recorder(&plan, Some(surroundings.temp_dir())))?)?;
+    Ok(Difference::first(&first_transcript, &second_transcript)
+        .map_or_else(|| Ok(first_transcript.lines().count()), Err))
 }
 
 /// Starts one of the two processes, which has its files in this folder if one is named.
-fn start(plan: &[u8], folder: Option<&Path>) -> Result<Child, Failure> {
-    let broken = |error| Failure::harness(format!("cannot start a netsplit subprocess: {error}"));
-    let program = std::env::current_exe().map_err(broken)?;
+fn spawn_recorder(plan: &[u8], temp_dir: Option<&Path>) -> Result<Child, CliError> {
+    let spawn_error = |error| CliError::internal(format!("cannot start a netsplit subprocess: {error}"));
+    let program = std::env::current_exe().map_err(spawn_error)?;
     let mut command = Command::new(program);
     command
-        .envs(folder.map(|folder| ("TMPDIR", folder)))
-        .arg(RECORD)
+        .envs(temp_dir.map(|temp_dir| ("TMPDIR", temp_dir)))
+        .arg(RECORD_COMMAND)
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .stderr(Stdio::piped());
-    let mut child = command.spawn().map_err(broken)?;
+    let mut child = command.spawn().map_err(spawn_error)?;
     // The pipe closes here: the child has read all of the plan before it says anything.
-    child.stdin.take().expect("stdin is piped").write_all(plan).map_err(broken)?;
+    child.stdin.take().expect("stdin is piped").write_all(plan).map_err(spawn_error)?;
     Ok(child)
 }
 
-fn transcript_of(child: Child) -> Result<String, Failure> {
-    let output = child.wait_with_output().map_err(Failure::harness)?;
+fn wait_for_transcript(child: Child) -> Result<String, CliError> {
+    let output = child.wait_with_output().map_err(CliError::internal)?;
     if output.status.success() {
         return Ok(String::from_utf8_lossy(&output.stdout).into_owned());
     }
-    let said = String::from_utf8_lossy(&output.stderr);
-    Err(Failure::harness(format!("a netsplit subprocess failed ({}): {}", output.status, said.trim())))
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    Err(CliError::internal(format!("a netsplit subprocess failed ({}): {}", output.status, stderr.trim())))
 }
 
 /// One of the two processes: runs the plan on standard input, and says everything that happened.
-pub(super) fn record(registry: &Registry) -> Result<u8, Failure> {
+pub(super) fn record(registry: &Registry) -> Result<u8, CliError> {
     let mut bytes = Vec::new();
-    std::io::stdin().take(LARGEST_PLAN_BYTES).read_to_end(&mut bytes).map_err(Failure::harness)?;
+    std::io::stdin().take(MAX_PLAN_BYTES).read_to_end(&mut bytes).map_err(CliError::internal)?;
     let plan: Plan =
-        serde_json::from_slice(&bytes).map_err(|error| Failure::wrong_use(format!("invalid plan: {error}")))?;
+        serde_json::from_slice(&bytes).map_err(|error| CliError::usage(format!("invalid plan: {error}")))?;
     // Whoever started this process has chosen the plan.
     plan.cluster.iter().for_each(ProgramCluster::allow);
-    let case = Case::of(plan, registry).map_err(Failure::wrong_use)?;
-    let trial = Trial::of(case).map_err(Failure::harness)?;
-    let written = std::io::stdout().write_all(transcript(&trial.recording).as_bytes());
-    written.map_err(Failure::harness)?;
+    let case = Case::from_plan(plan, registry).map_err(CliError::usage)?;
+    let trial = Trial::run(case).map_err(CliError::internal)?;
+    let write_result = std::io::stdout().write_all(transcript(&trial.recording).as_bytes());
+    write_result.map_err(CliError::internal)?;
     Ok(0)
 }

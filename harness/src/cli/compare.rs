@@ -7,19 +7,19 @@ use netsplit_checker::formats::{self, Format};
 use serde_json::json;
 
 use super::bar::with_bar;
-use super::config::{registry_of, with_timeouts};
-use super::planted_bugs::{tell_rows, write};
-use super::{Failure, cores, interrupt, make_folder, output, say, say_finding};
-use crate::again::Caller;
-use crate::cluster::ready_made::ReadyMade;
+use super::config::{resolve_registry, with_observed_timeouts};
+use super::planted_bugs::{emit_json_rows, write_file};
+use super::{CliError, cpu_count, create_output_dir, interrupt, output, print_important, print_info};
+use crate::cluster::ready_made::BuiltInServer;
 use crate::plan::LinkLatency;
 use crate::registry::Registry;
 use crate::report::count;
-use crate::untrusted::quoted;
-use netsplit_campaign::jobs::Halted;
+use crate::rerun_command::Launcher;
+use crate::untrusted::shell_quote;
+use netsplit_campaign::jobs::JobsError;
 use netsplit_compare::compare::page::{self, Example};
 use netsplit_compare::compare::profile::{Anomaly, Profile, Source};
-use netsplit_compare::compare::{Experiment, Settings, Subject, tables};
+use netsplit_compare::compare::{ComparedSystem, Experiment, Settings, tables};
 use netsplit_compare::comparison::counterexamples;
 
 const EXAMPLES: &str = "\
@@ -40,7 +40,7 @@ const DEFAULT_SEEDS: u64 = 1;
 const DEFAULT_DURATION: Duration = Duration::from_secs(10);
 
 /// Real servers often need more than ten seconds to detect a failure and elect a new leader.
-const DEFAULT_DURATION_OF_PROGRAMS: Duration = Duration::from_secs(30);
+const DEFAULT_REAL_PROGRAM_DURATION: Duration = Duration::from_secs(30);
 
 /// Arguments of `compare`.
 #[derive(clap::Args)]
@@ -76,20 +76,20 @@ pub(super) struct Arguments {
 }
 
 impl Arguments {
-    fn settings(&self, subjects: &[Subject], registry: &Registry) -> Result<Settings, Failure> {
-        let canonical = |name: &String| {
-            let nemeses = registry.nemeses_named(name).map_err(Failure::wrong_use)?;
+    fn settings(&self, subjects: &[ComparedSystem], registry: &Registry) -> Result<Settings, CliError> {
+        let canonical_name = |name: &String| {
+            let nemeses = registry.nemeses_named(name).map_err(CliError::usage)?;
             Ok(nemeses.iter().map(|nemesis| nemesis.name).collect::<Vec<_>>().join("+"))
         };
-        let nemeses = self.nemeses.iter().map(canonical).collect::<Result<_, Failure>>()?;
+        let nemeses = self.nemeses.iter().map(canonical_name).collect::<Result<_, CliError>>()?;
         let has_programs = subjects.iter().any(|subject| subject.registry.cluster().is_some());
         let duration =
-            self.duration.unwrap_or(if has_programs { DEFAULT_DURATION_OF_PROGRAMS } else { DEFAULT_DURATION });
+            self.duration.unwrap_or(if has_programs { DEFAULT_REAL_PROGRAM_DURATION } else { DEFAULT_DURATION });
         Ok(Settings { nemeses, seeds: self.seeds, duration, nodes: self.nodes, latency: self.latency })
     }
 
     /// Looks up the systems. A user's own binary has none of the default systems, so it compares all of its own.
-    fn subjects(&self, registry: &Registry) -> Result<Vec<Subject>, Failure> {
+    fn subjects(&self, registry: &Registry) -> Result<Vec<ComparedSystem>, CliError> {
         let names: Vec<&str> = if !self.systems.is_empty() {
             self.systems
                 .iter()
@@ -101,9 +101,9 @@ impl Arguments {
             registry.systems().iter().map(|system| system.name).collect()
         };
         if let Some((_, name)) = names.iter().enumerate().find(|(index, name)| names[..*index].contains(name)) {
-            return Err(Failure::wrong_use(format!("`{name}` is listed twice")));
+            return Err(CliError::usage(format!("`{name}` is listed twice")));
         }
-        let mut subjects = names.iter().map(|name| subject(name, registry)).collect::<Result<Vec<_>, _>>()?;
+        let mut subjects = names.iter().map(|name| resolve_subject(name, registry)).collect::<Result<Vec<_>, _>>()?;
         // Two config files can describe systems with the same name. Their paths tell them apart.
         let system_names: Vec<&str> = subjects.iter().map(|subject| subject.system.name).collect();
         for (subject, name) in subjects.iter_mut().zip(names) {
@@ -123,10 +123,10 @@ impl Arguments {
             (self.seeds != DEFAULT_SEEDS).then(|| format!("--seeds {}", self.seeds)),
             duration.map(|duration| format!("--duration {duration}")),
             self.nodes.map(|nodes| format!("--nodes {nodes}")),
-            (!self.latency.is_usual()).then(|| format!("--latency {}", self.latency)),
+            (!self.latency.is_default()).then(|| format!("--latency {}", self.latency)),
         ];
-        let words = self.systems.iter().map(|name| quoted(name)).chain(flags.into_iter().flatten());
-        Caller::here().command(&std::iter::once("compare".to_owned()).chain(words).collect::<Vec<_>>().join(" "))
+        let args = self.systems.iter().map(|name| shell_quote(name)).chain(flags.into_iter().flatten());
+        Launcher::current().command(&std::iter::once("compare".to_owned()).chain(args).collect::<Vec<_>>().join(" "))
     }
 }
 
@@ -135,68 +135,70 @@ fn is_config(name: &str) -> bool {
     name.contains(['.', '/', '\\'])
 }
 
-fn subject(name: &str, registry: &Registry) -> Result<Subject, Failure> {
+fn resolve_subject(name: &str, registry: &Registry) -> Result<ComparedSystem, CliError> {
     let config = is_config(name).then(|| Path::new(name));
-    let built_in = registry.ready_made().iter().find(|server| server.name == name);
-    if let Some(missing) = built_in.and_then(ReadyMade::install_hint) {
-        return Err(Failure::harness(format!("{name}: {missing}")));
+    let built_in = registry.builtin_servers().iter().find(|server| server.name == name);
+    if let Some(install_hint) = built_in.and_then(BuiltInServer::install_hint) {
+        return Err(CliError::internal(format!("{name}: {install_hint}")));
     }
-    let registry = with_timeouts(registry_of(config, Some(name), registry)?);
+    let registry = with_observed_timeouts(resolve_registry(config, Some(name), registry)?);
     let system = match registry.cluster() {
         Some(cluster) => cluster.system(),
-        None => registry.system(name).map_err(Failure::wrong_use)?,
+        None => registry.system(name).map_err(CliError::usage)?,
     };
-    Ok(Subject { label: system.name.to_owned(), system, registry })
+    Ok(ComparedSystem { label: system.name.to_owned(), system, registry })
 }
 
-pub(super) fn compare(arguments: &Arguments, registry: &Registry) -> Result<u8, Failure> {
+pub(super) fn compare(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     let subjects = arguments.subjects(registry)?;
     let settings = arguments.settings(&subjects, registry)?;
-    let plan = |subject: Subject| {
+    let plan = |subject: ComparedSystem| {
         let label = subject.label.clone();
-        Experiment::plan(subject, &settings).map_err(|error| Failure::wrong_use(format!("{label}: {error}")))
+        Experiment::plan(subject, &settings).map_err(|error| CliError::usage(format!("{label}: {error}")))
     };
     let experiments = subjects.into_iter().map(plan).collect::<Result<Vec<_>, _>>()?;
     let out = &arguments.out;
-    make_folder(out)?;
-    interrupt::listen("stopping after the current runs");
-    let profiles = measure(&experiments, arguments.jobs.map_or_else(cores, usize::from))?;
+    create_output_dir(out)?;
+    interrupt::install_handlers("stopping after the current runs");
+    let profiles = measure(&experiments, arguments.jobs.map_or_else(cpu_count, usize::from))?;
 
     let examples = write_examples(&profiles, out)?;
     let (title, csv) = (tables::title(&profiles, &settings), tables::csv(&profiles));
     let (html_path, csv_path) = (out.join("compare.html"), out.join("compare.csv"));
-    write(&html_path, &page::html(&profiles, &settings, &examples, &arguments.command()))?;
-    write(&csv_path, &csv.csv())?;
+    write_file(&html_path, &page::html(&profiles, &settings, &examples, &arguments.command()))?;
+    write_file(&csv_path, &csv.csv())?;
 
-    tell_rows("compare", &csv);
-    say(&format!("{title}\n"));
-    tables::summary(&profiles).terminal().lines().for_each(say_finding);
+    emit_json_rows("compare", &csv);
+    print_info(&format!("{title}\n"));
+    tables::summary(&profiles).terminal().lines().for_each(print_important);
     for note in profiles.iter().filter_map(tables::describe_inconclusive) {
-        say("");
-        output::say_indented(&note);
+        print_info("");
+        output::print_indented(&note);
     }
     if !examples.is_empty() {
-        say("\nAnomalies, and the commands that show them:");
+        print_info("\nAnomalies, and the commands that show them:");
     }
     for Example { description, command } in &examples {
-        say_finding(&format!("  {description}"));
-        say_finding(&format!("    {command}"));
+        print_important(&format!("  {description}"));
+        print_important(&format!("    {command}"));
     }
-    say(&format!("\nCharts  {}\nCSV     {}", html_path.display(), csv_path.display()));
+    print_info(&format!("\nCharts  {}\nCSV     {}", html_path.display(), csv_path.display()));
     Ok(0)
 }
 
-fn measure(experiments: &[Experiment], jobs: usize) -> Result<Vec<Profile>, Failure> {
+fn measure(experiments: &[Experiment], jobs: usize) -> Result<Vec<Profile>, CliError> {
     let total: usize = experiments.iter().map(Experiment::run_count).sum();
-    let (mut profiles, mut finished) = (Vec::new(), 0);
+    let (mut profiles, mut finished_runs) = (Vec::new(), 0);
     for (number, experiment) in (1..).zip(experiments) {
         let (label, runs) = (experiment.label(), experiment.run_count());
         output::progress(&format!("[{number}/{}] Running {label} ({})", experiments.len(), count(runs, "run")));
         profiles.push(with_bar(jobs, |jobs, _| experiment.run(jobs)).map_err(|halted| match halted {
-            Halted::Stopped { done, .. } => interrupt::early(finished as u64 + done, total as u64),
-            Halted::Failed(error) => Failure::harness(format!("{label}: {error}")),
+            JobsError::Stopped { done, .. } => {
+                interrupt::nothing_written_error(finished_runs as u64 + done, total as u64)
+            }
+            JobsError::Failed(error) => CliError::internal(format!("{label}: {error}")),
         })?);
-        finished += runs;
+        finished_runs += runs;
     }
     output::progress("");
     Ok(profiles)
@@ -205,29 +207,29 @@ fn measure(experiments: &[Experiment], jobs: usize) -> Result<Vec<Profile>, Fail
 /// Writes the schedules and histories that the anomalies' commands need, and returns the commands.
 ///
 /// With `--format json`, this also prints each anomaly.
-fn write_examples(profiles: &[Profile], out: &Path) -> Result<Vec<Example>, Failure> {
+fn write_examples(profiles: &[Profile], out: &Path) -> Result<Vec<Example>, CliError> {
     let mut examples = Vec::new();
     for profile in profiles {
         let write_file = |name: &str, extension: &str, text: &str| {
-            let path = out.join(counterexamples::name(&profile.label, name)).with_extension(extension);
-            write(&path, text).map(|()| quoted(&path.to_string_lossy()))
+            let path = out.join(counterexamples::dir_name(&profile.label, name)).with_extension(extension);
+            write_file(&path, text).map(|()| shell_quote(&path.to_string_lossy()))
         };
         for anomaly in &profile.anomalies {
             let command = match &anomaly.source {
                 Source::Run { caller, arguments, seed, schedule } => {
                     let file = schedule.as_ref().map(|text| write_file("partition", "toml", text)).transpose()?;
                     let flag = file.map(|file| format!(" --schedule {file}")).unwrap_or_default();
-                    caller.run(&format!("run {arguments}{flag}"), &seed.to_string())
+                    caller.run_command(&format!("run {arguments}{flag}"), &seed.to_string())
                 }
                 Source::History { history, model } => {
                     let mut bytes = Vec::new();
                     formats::write(Format::Jsonl, history, &mut bytes).expect("writing to memory cannot fail");
                     let file = write_file(&anomaly.name, "jsonl", &String::from_utf8_lossy(&bytes))?;
-                    Caller::of(profile.system.name).command(&format!("check {file} --model {model}"))
+                    Launcher::for_system(profile.system.name).command(&format!("check {file} --model {model}"))
                 }
             };
             let Anomaly { name, status, .. } = anomaly;
-            output::tell(
+            output::emit_json(
                 "anomaly",
                 &json!({ "system": profile.label, "anomaly": name, "status": status, "command": command }),
             );

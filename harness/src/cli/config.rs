@@ -6,21 +6,21 @@ use std::time::Duration;
 use netsplit_nemesis::NONE;
 use netsplit_systems::system::System;
 
-use super::Failure;
+use super::CliError;
 use crate::cluster::{self, ProgramCluster, Timeout};
 use crate::date;
 use crate::plan::case::Case;
 use crate::plan::default_mix::{self, choose};
-use crate::plan::schedule::{self, ByHand};
+use crate::plan::schedule::{self, ScheduleFile};
 pub(super) use crate::plan::seeds::parse as seeds;
-use crate::plan::{BY_HAND, BadConfig, Config, LinkLatency, Plan, RedisKind};
+use crate::plan::{BadConfig, Config, LinkLatency, MANUAL_NEMESIS, Plan, RedisKind};
 use crate::registry::Registry;
 use crate::report::count;
 use crate::simulate::timeouts;
 use crate::untrusted;
 
 /// The largest schedule that is read, in bytes.
-const LARGEST_SCHEDULE_BYTES: u64 = 4 << 20;
+const MAX_SCHEDULE_BYTES: u64 = 4 << 20;
 
 /// Which plans.
 #[derive(clap::Args)]
@@ -72,7 +72,7 @@ pub(super) struct PlanArguments {
     #[arg(long)]
     real_time: bool,
     /// The date that real programs see at the start of a run, such as 2027-03-01 [default: today]
-    #[arg(long, value_name = "DATE", value_parser = day)]
+    #[arg(long, value_name = "DATE", value_parser = parse_date)]
     date: Option<String>,
     /// Allow `--nemesis swarm` (a random mix of faults) to inject faults that the system does not claim to tolerate
     #[arg(long = "unclaimed-faults", alias = "beyond")]
@@ -84,24 +84,24 @@ pub(super) struct PlanArguments {
 }
 
 /// Draws plans.
-pub(super) struct Source {
+pub(super) struct PlanSource {
     config: Config,
     system: &'static System,
     workload: Option<String>,
     nemesis: Option<String>,
     clients: Option<usize>,
     rate: Option<u32>,
-    by_hand: Option<ByHand>,
+    manual_schedule: Option<ScheduleFile>,
     registry: Registry,
 }
 
 impl PlanArguments {
     /// Where the plans come from; an `Err` if a name is unknown or the schedule can't be read.
-    pub(super) fn source(&self, registry: &Registry) -> Result<Source, Failure> {
-        let mut registry = registry_of(self.config_file().as_deref(), self.system_name(), registry)?;
+    pub(super) fn source(&self, registry: &Registry) -> Result<PlanSource, CliError> {
+        let mut registry = resolve_registry(self.config_file().as_deref(), self.system_name(), registry)?;
         if let Some(date) = &self.date {
             let Some(cluster) = registry.cluster().cloned() else {
-                return Err(Failure::wrong_use(
+                return Err(CliError::usage(
                     "`--date` applies only to real programs; use it with a config file or a built-in server",
                 ));
             };
@@ -109,24 +109,24 @@ impl PlanArguments {
         }
         if self.real_time {
             let Some(cluster) = registry.cluster().cloned() else {
-                return Err(Failure::wrong_use(
+                return Err(CliError::usage(
                     "`--real-time` applies only to real programs; use it with a config file or a built-in server",
                 ));
             };
             registry = registry.with_cluster(&ProgramCluster { real_time: true, ..cluster });
         }
         if self.schedule.is_none() && self.nemesis.as_deref() != Some(NONE.name) {
-            registry = with_timeouts(registry);
+            registry = with_observed_timeouts(registry);
         }
         let registry = &registry;
         let system = self.system(registry)?;
         if self.workload.is_none() && registry.workload_for(system).is_none() {
             let name = system.name;
-            return Err(Failure::wrong_use(format!("system `{name}` supports none of the registered workloads")));
+            return Err(CliError::usage(format!("system `{name}` supports none of the registered workloads")));
         }
         let config = Config {
             system: system.name.into(),
-            nodes: self.nodes.unwrap_or_else(|| Config::usual_nodes(registry)),
+            nodes: self.nodes.unwrap_or_else(|| Config::default_nodes(registry)),
             time_limit: self.time_limit,
             redis: self.redis,
             beyond: self.beyond,
@@ -136,8 +136,16 @@ impl PlanArguments {
         };
         let (workload, nemesis) = (self.workload.clone(), self.nemesis.clone());
         let PlanArguments { clients, rate, .. } = *self;
-        let source =
-            Source { config, system, workload, nemesis, clients, rate, by_hand: None, registry: registry.clone() };
+        let source = PlanSource {
+            config,
+            system,
+            workload,
+            nemesis,
+            clients,
+            rate,
+            manual_schedule: None,
+            registry: registry.clone(),
+        };
         source.with_schedule(self.schedule.as_deref())
     }
 
@@ -152,10 +160,10 @@ impl PlanArguments {
     }
 
     /// The system that was named, else the first of all.
-    fn system(&self, registry: &Registry) -> Result<&'static System, Failure> {
+    fn system(&self, registry: &Registry) -> Result<&'static System, CliError> {
         match self.system_name() {
-            Some(name) => registry.system(name).map_err(Failure::wrong_use),
-            None => registry.systems().first().copied().ok_or_else(|| Failure::wrong_use("no system is registered")),
+            Some(name) => registry.system(name).map_err(CliError::usage),
+            None => registry.systems().first().copied().ok_or_else(|| CliError::usage("no system is registered")),
         }
     }
 }
@@ -173,94 +181,109 @@ pub(super) fn config_path(argument: &str) -> Option<PathBuf> {
 
 /// What there is to run: the cluster of a file, whose programs are chosen with that, one of well-known programs if that is the
 /// system, or all that `registry` has.
-pub(super) fn registry_of(
+pub(super) fn resolve_registry(
     cluster: Option<&Path>,
     system: Option<&str>,
     registry: &Registry,
-) -> Result<Registry, Failure> {
+) -> Result<Registry, CliError> {
     let Some(file) = cluster else {
-        let ready_made = registry.ready_made().iter().find(|one| Some(one.name) == system);
-        return Ok(
-            ready_made.map_or_else(|| registry.clone(), |one| registry.with_cluster(&one.cluster().on(&date::today())))
-        );
+        let builtin_server = registry.builtin_servers().iter().find(|server| Some(server.name) == system);
+        return Ok(builtin_server.map_or_else(
+            || registry.clone(),
+            |server| registry.with_cluster(&server.cluster().with_default_date(&date::today())),
+        ));
     };
-    let cluster = cluster::read(file).map_err(Failure::wrong_use)?;
+    let cluster = cluster::read(file).map_err(CliError::usage)?;
     cluster.allow();
-    Ok(registry.with_cluster(&cluster.on(&date::today())))
+    Ok(registry.with_cluster(&cluster.with_default_date(&date::today())))
 }
 
 /// With the timeouts that a run without faults shows, if it has programs whose file names none.
-pub(super) fn with_timeouts(registry: Registry) -> Registry {
-    let unknown = registry.cluster().filter(|cluster| cluster.timeouts.is_none() && !cluster.real_time);
-    let Some(cluster) = unknown.cloned() else { return registry };
-    let timeouts = Some(timeouts::observed(&registry).into_iter().map(Timeout).collect());
+pub(super) fn with_observed_timeouts(registry: Registry) -> Registry {
+    let cluster_without_timeouts =
+        registry.cluster().filter(|cluster| cluster.timeouts.is_none() && !cluster.real_time);
+    let Some(cluster) = cluster_without_timeouts.cloned() else { return registry };
+    let timeouts = Some(timeouts::infer_timeouts(&registry).into_iter().map(Timeout).collect());
     registry.with_cluster(&ProgramCluster { timeouts, ..cluster })
 }
 
 /// A day that somebody types.
-fn day(text: &str) -> Result<String, String> {
-    date::begins(text).map(|_| text.to_owned())
+fn parse_date(text: &str) -> Result<String, String> {
+    date::parse_date(text).map(|_| text.to_owned())
 }
 
 /// The schedule in the file at `path`, for the hosts and the length of `case`.
-fn read(path: &Path, case: &Case) -> Result<ByHand, Failure> {
-    let named = |reason: &dyn std::fmt::Display| Failure::wrong_use(format!("{}: {reason}", path.display()));
-    let text = untrusted::text(path, LARGEST_SCHEDULE_BYTES).map_err(|error| named(&error))?;
-    schedule::read(&text, &case.cluster(), Duration::from_millis(case.length_ms)).map_err(|error| named(&error))
+fn read_schedule(path: &Path, case: &Case) -> Result<ScheduleFile, CliError> {
+    let file_error = |reason: &dyn std::fmt::Display| CliError::usage(format!("{}: {reason}", path.display()));
+    let text = untrusted::read_text(path, MAX_SCHEDULE_BYTES).map_err(|error| file_error(&error))?;
+    schedule::read(&text, &case.cluster(), Duration::from_millis(case.length_ms)).map_err(|error| file_error(&error))
 }
 
-impl Source {
+impl PlanSource {
     /// Plans of this configuration alone, whose names are those of `registry`.
-    pub(super) fn of(config: Config, registry: &Registry) -> Result<Source, Failure> {
-        let system = registry.system(&config.system).map_err(Failure::wrong_use)?;
+    pub(super) fn from_config(config: Config, registry: &Registry) -> Result<PlanSource, CliError> {
+        let system = registry.system(&config.system).map_err(CliError::usage)?;
         let (workload, nemesis) = (Some(config.workload.clone()), Some(config.nemesis.clone()));
         let (clients, rate) = (Some(config.clients), Some(config.rate));
-        Ok(Source { config, system, workload, nemesis, clients, rate, by_hand: None, registry: registry.clone() })
+        Ok(PlanSource {
+            config,
+            system,
+            workload,
+            nemesis,
+            clients,
+            rate,
+            manual_schedule: None,
+            registry: registry.clone(),
+        })
     }
 
     /// With the faults of a file in the place of drawn ones, if one is named.
-    pub(super) fn with_schedule(self, path: Option<&Path>) -> Result<Source, Failure> {
+    pub(super) fn with_schedule(self, path: Option<&Path>) -> Result<PlanSource, CliError> {
         let Some(path) = path else { return Ok(self) };
-        let source = Source { nemesis: Some(NONE.name.into()), ..self };
-        let by_hand = read(path, &source.case(0).map_err(Failure::wrong_use)?)?;
-        let source = Source { by_hand: Some(by_hand), ..source };
-        let named = |error| Failure::wrong_use(format!("{}: {error}", path.display()));
-        source.case(0).map(|_| ()).map_err(named)?;
+        let source = PlanSource { nemesis: Some(NONE.name.into()), ..self };
+        let manual_schedule = read_schedule(path, &source.case(0).map_err(CliError::usage)?)?;
+        let source = PlanSource { manual_schedule: Some(manual_schedule), ..source };
+        let file_error = |error| CliError::usage(format!("{}: {error}", path.display()));
+        source.case(0).map(|_| ()).map_err(file_error)?;
         Ok(source)
     }
 
     /// Whether seeds have other workloads or other nemeses than each other.
-    pub(super) fn varies(&self) -> bool {
+    pub(super) fn varies_by_seed(&self) -> bool {
         let workloads = default_mix::workloads(&self.registry, self.system).len();
         self.nemesis.is_none() || (self.workload.is_none() && workloads > 1)
     }
 
     fn config(&self, seed: u64) -> Config {
-        let drawn = self.config.clone().with_load_of(seed, &self.registry);
-        Config { clients: self.clients.unwrap_or(drawn.clients), rate: self.rate.unwrap_or(drawn.rate), ..drawn }
+        let seed_config = self.config.clone().with_default_load(seed, &self.registry);
+        Config {
+            clients: self.clients.unwrap_or(seed_config.clients),
+            rate: self.rate.unwrap_or(seed_config.rate),
+            ..seed_config
+        }
     }
 
     /// The load of a case that it drew, in lines; none where all seeds have the same.
-    pub(super) fn load(&self, case: &Case) -> Vec<String> {
+    pub(super) fn describe_load(&self, case: &Case) -> Vec<String> {
         let deployment = case.deployment();
         let Some(server) = deployment.server() else { return Vec::new() };
         let Config { clients, rate, .. } = self.config(case.seed);
-        let asked = format!("{}, {} per second", count(clients, "client"), count(rate as usize, "operation"));
+        let load_summary = format!("{}, {} per second", count(clients, "client"), count(rate as usize, "operation"));
         let keys = server.keys(case.workload, case.seed).map(|keys| keys.to_string());
-        std::iter::once(asked).chain(keys).collect()
+        std::iter::once(load_summary).chain(keys).collect()
     }
 
     /// The case of `seed`.
     pub(super) fn case(&self, seed: u64) -> Result<Case, BadConfig> {
-        let named = (self.workload.as_deref(), self.nemesis.as_deref());
-        let (workload, nemesis) = choose(&self.registry, self.system, seed, named);
-        let case = Case::draw(seed, &Config { workload, nemesis, ..self.config(seed) }, &self.registry)?;
-        let Some(ByHand { schedule, syncs_ms }) = self.by_hand.clone() else { return Ok(case) };
-        case.with(Plan { schedule, syncs_ms, nemesis: BY_HAND.into(), ..case.plan.clone() })
+        let explicit_names = (self.workload.as_deref(), self.nemesis.as_deref());
+        let (workload, nemesis) = choose(&self.registry, self.system, seed, explicit_names);
+        let case = Case::generate(seed, &Config { workload, nemesis, ..self.config(seed) }, &self.registry)?;
+        let Some(ScheduleFile { schedule, syncs_ms }) = self.manual_schedule.clone() else { return Ok(case) };
+        case.with_plan(Plan { schedule, syncs_ms, nemesis: MANUAL_NEMESIS.into(), ..case.plan.clone() })
     }
 
     /// The command that runs `case`, its faults from a file.
-    pub(super) fn by_hand(&self, case: &Case) -> String {
+    pub(super) fn schedule_command(&self, case: &Case) -> String {
         // Only a swarm is drawn from beyond what a system tolerates.
         let flags = Config { beyond: false, ..self.config(case.seed) }.flags(&self.registry);
         let (system, workload) = (case.system_flags(case.system.name), case.workload.name);

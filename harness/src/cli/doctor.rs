@@ -4,9 +4,9 @@ use std::process::{Command, Stdio};
 
 use netsplit_processes::Platform;
 
-use super::output::{self, say};
-use super::{Failure, HARNESS_FAILED, check_determinism, cores};
-use crate::cluster::ready_made::ReadyMade;
+use super::output::{self, print_info};
+use super::{CliError, EXIT_HARNESS_FAILURE, check_determinism, cpu_count};
+use crate::cluster::ready_made::BuiltInServer;
 use crate::plan::Config;
 use crate::plan::case::Case;
 use crate::registry::Registry;
@@ -17,48 +17,58 @@ use serde_json::json;
 const BROWSERS: [&str; 4] = ["chromium", "chromium-browser", "google-chrome", "google-chrome-stable"];
 
 /// Exit code 0 if netsplit works here, whatever optional thing is missing; 70 if two processes disagree on a run.
-pub(super) fn doctor(registry: &Registry) -> Result<u8, Failure> {
-    tell("platform", &format!("{}: simulated systems, `check`, reports and campaigns work", Platform::current()));
+pub(super) fn doctor(registry: &Registry) -> Result<u8, CliError> {
+    print_check(
+        "platform",
+        &format!("{}: simulated systems, `check`, reports and campaigns work", Platform::current()),
+    );
     let engine = probe_engine();
     match &engine {
-        Ok(()) => tell("real programs", "supported: a test program ran under ptrace"),
-        Err(error) => tell("real programs", &format!("unavailable: {error}")),
+        Ok(()) => print_check("real programs", "supported: a test program ran under ptrace"),
+        Err(error) => print_check("real programs", &format!("unavailable: {error}")),
     }
-    tell("cores", &format!("{} (the default for `--jobs`)", cores()));
+    print_check("cores", &format!("{} (the default for `--jobs`)", cpu_count()));
     match redis_server::version() {
         Ok(version) => {
             let status = if engine.is_ok() { "works" } else { "is unavailable here" };
-            tell("redis-server", &format!("version {version}: `run --redis server` {status}"));
+            print_check("redis-server", &format!("version {version}: `run --redis server` {status}"));
         }
-        Err(error) => tell("redis-server", &format!("not found; needed only to test with a real Redis ({error})")),
+        Err(error) => {
+            print_check("redis-server", &format!("not found; needed only to test with a real Redis ({error})"))
+        }
     }
     // The variants of a server have the same hint, and they are adjacent.
-    let mut hints: Vec<String> = registry.ready_made().iter().filter_map(ReadyMade::install_hint).collect();
+    let mut hints: Vec<String> = registry.builtin_servers().iter().filter_map(BuiltInServer::install_hint).collect();
     hints.dedup();
     for hint in hints {
-        tell("server", &format!("optional: {hint}"));
+        print_check("server", &format!("optional: {hint}"));
     }
     match BROWSERS.iter().find_map(|name| version_of(name)) {
-        Some(version) => tell("browser", &format!("{version} (used only by netsplit's own tests)")),
-        None => tell("browser", "not found; needed only by netsplit's own tests"),
+        Some(version) => print_check("browser", &format!("{version} (used only by netsplit's own tests)")),
+        None => print_check("browser", "not found; needed only by netsplit's own tests"),
     }
-    let Some(config) = Config::first_of(registry) else { return Err(Failure::wrong_use("no system is registered")) };
-    let case = Case::draw(0, &config, registry).map_err(Failure::wrong_use)?;
-    match check_determinism::twice(&case)? {
+    let Some(config) = Config::for_first_system(registry) else {
+        return Err(CliError::usage("no system is registered"));
+    };
+    let case = Case::generate(0, &config, registry).map_err(CliError::usage)?;
+    match check_determinism::run_twice(&case)? {
         Ok(lines) => {
-            tell("determinism", &format!("ok: two runs of one seed produced the same {lines} events and messages"));
+            print_check(
+                "determinism",
+                &format!("ok: two runs of one seed produced the same {lines} events and messages"),
+            );
             Ok(0)
         }
         Err(difference) => {
-            tell("determinism", &check_determinism::describe(&difference));
-            Ok(HARNESS_FAILED)
+            print_check("determinism", &check_determinism::describe(&difference));
+            Ok(EXIT_HARNESS_FAILURE)
         }
     }
 }
 
-fn tell(what: &str, found: &str) {
-    output::tell("doctor", &json!({ "what": what, "found": found }));
-    say(&format!("{what:<14}{found}"));
+fn print_check(check_name: &str, status: &str) {
+    output::emit_json("doctor", &json!({ "what": check_name, "found": status }));
+    print_info(&format!("{check_name:<14}{status}"));
 }
 
 /// What a program says that it is, if it is there.

@@ -54,14 +54,14 @@ mod tests {
     use super::*;
     use crate::cli::Arguments;
 
-    fn visible(command: &Command) -> impl Iterator<Item = &Command> {
+    fn visible_subcommands(command: &Command) -> impl Iterator<Item = &Command> {
         command.get_subcommands().filter(|subcommand| !subcommand.is_hide_set())
     }
 
     #[test]
     fn every_visible_command_is_in_exactly_one_group() {
         let root = Arguments::command();
-        let mut commands: Vec<&str> = visible(&root).map(Command::get_name).collect();
+        let mut commands: Vec<&str> = visible_subcommands(&root).map(Command::get_name).collect();
         let mut grouped: Vec<&str> = GROUPS.iter().flat_map(|(_, names)| *names).copied().collect();
         commands.sort_unstable();
         grouped.sort_unstable();
@@ -87,8 +87,8 @@ mod tests {
     fn the_reference_documents_every_command_and_option() {
         let (root, global) = (Arguments::command(), section("Global options"));
         let mut missing = undocumented_options(&root, global);
-        for parent in visible(&root) {
-            let nested = visible(parent).next();
+        for parent in visible_subcommands(&root) {
+            let nested = visible_subcommands(parent).next();
             let suffix = nested.map(|nested| format!(" {}", nested.get_name())).unwrap_or_default();
             let name = format!("{}{suffix}", parent.get_name());
             // These commands refer to `run` for the options that select a test.

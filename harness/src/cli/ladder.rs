@@ -8,30 +8,33 @@ use netsplit_checker::judge;
 use netsplit_checker::ladder::{Ladder, Rung};
 use netsplit_checker::linearizable::Limits;
 
-use super::Failure;
-use super::output::{self, say};
-use crate::judge::overall;
+use super::CliError;
+use super::output::{self, print_info};
+use crate::judge::overall_verdict;
 use serde_json::json;
 
 /// Every rung is one of registers.
 const MODEL: &str = "register";
 
 /// Judges one file by every rung: 0, 1 if every rung is broken, or 2 if one above the strongest proven was not decided.
-pub(super) fn check(path: &Path, init: Option<&str>, format: Option<Format>, limits: Limits) -> Result<u8, Failure> {
-    let initial = judge::initial(init).map_err(|error| super::check::unjudged(&error))?;
-    let history = super::check::read(path, format, Some(MODEL))?.history;
-    super::check::has_operations(path, MODEL, &history)?;
-    super::check::tell_remarks(path, &judge::remarks(MODEL, init, &history));
-    let ladder = Ladder::of(&judge::as_model(MODEL, &history), &initial, &limits);
+pub(super) fn check(path: &Path, init: Option<&str>, format: Option<Format>, limits: Limits) -> Result<u8, CliError> {
+    let initial = judge::initial(init).map_err(|error| super::check::model_usage_error(&error))?;
+    let history = super::check::read_history(path, format, Some(MODEL))?.history;
+    super::check::validate_operations(path, MODEL, &history)?;
+    super::check::print_warnings(path, &judge::remarks(MODEL, init, &history));
+    let ladder = Ladder::from_history(&judge::as_model(MODEL, &history), &initial, &limits);
     for rung in &ladder.rungs {
-        let (word, why) = (word(&rung.verdict), why(rung));
-        say(format!("{:<20} {:<12} {why}", rung.model, overall(&rung.verdict).label()).trim_end());
-        output::tell("rung", &json!({ "file": path, "model": rung.model, "verdict": word, "why": why }));
+        let (verdict_name, reason) = (verdict_json_name(&rung.verdict), explain_verdict(rung));
+        print_info(format!("{:<20} {:<12} {reason}", rung.model, overall_verdict(&rung.verdict).label()).trim_end());
+        output::emit_json(
+            "rung",
+            &json!({ "file": path, "model": rung.model, "verdict": verdict_name, "why": reason }),
+        );
     }
-    say("");
+    print_info("");
     match ladder.strongest() {
-        Some(strongest) => say(&format!("strongest model that holds: {strongest}")),
-        None => say("strongest model that holds: none"),
+        Some(strongest) => print_info(&format!("strongest model that holds: {strongest}")),
+        None => print_info("strongest model that holds: none"),
     }
     Ok(match (ladder.strongest(), ladder.unknown().is_empty()) {
         (_, false) => 2,
@@ -41,7 +44,7 @@ pub(super) fn check(path: &Path, init: Option<&str>, format: Option<Format>, lim
 }
 
 /// Returns the value of `verdict` in JSON output.
-fn word(verdict: &Verdict) -> &'static str {
+fn verdict_json_name(verdict: &Verdict) -> &'static str {
     match verdict {
         Verdict::Valid { vacuous: None } => "holds",
         Verdict::Valid { vacuous: Some(_) } => "vacuous",
@@ -51,15 +54,19 @@ fn word(verdict: &Verdict) -> &'static str {
 }
 
 /// Why, in one line.
-fn why(rung: &Rung) -> String {
+fn explain_verdict(rung: &Rung) -> String {
     let reason = match &rung.verdict {
         Verdict::Valid { vacuous: None } => String::new(),
         Verdict::Valid { vacuous: Some(reason) } => reason.clone(),
         Verdict::Unknown(cause) => cause.to_string(),
-        Verdict::Invalid(all) => all.first().map(|one| one.summary.clone()).unwrap_or_default(),
+        Verdict::Invalid(violations) => {
+            violations.first().map(|violation| violation.summary.clone()).unwrap_or_default()
+        }
     };
     match &rung.follows_from {
-        Some(other) => format!("because {other} {}", if rung.verdict.is_invalid() { "is violated" } else { "holds" }),
+        Some(implying_model) => {
+            format!("because {implying_model} {}", if rung.verdict.is_invalid() { "is violated" } else { "holds" })
+        }
         None => reason,
     }
 }

@@ -7,10 +7,10 @@ use std::sync::OnceLock;
 use std::time::Duration;
 
 use clap::builder::RangedU64ValueParser;
-use netsplit_checker::formats::{self, Format, FormatError, Imported, Unpacking};
+use netsplit_checker::formats::{self, DecompressionLimits, Format, FormatError, Imported};
 use netsplit_checker::txn::appends::Appends;
 use netsplit_checker::txn::plain_sessions::PlainSessions;
-use netsplit_checker::{Compact, History, linearizable};
+use netsplit_checker::{CompactHistory, History, linearizable};
 
 /// Bounds of reading and judging. Whoever reaches one learns which, and nothing is taken for valid.
 #[derive(clap::Args, Clone, Copy, Debug)]
@@ -19,68 +19,68 @@ use netsplit_checker::{Compact, History, linearizable};
 pub(super) struct Arguments {
     /// Maximum memory for the parsed history, such as `8G` [default: half of the available memory or a third of the
     /// `ulimit -v` limit, whichever is smaller]
-    #[arg(long = "max-memory", value_name = "BYTES", value_parser = bytes)]
+    #[arg(long = "max-memory", value_name = "BYTES", value_parser = parse_bytes)]
     memory: Option<u64>,
     /// Maximum time to search for a valid order of operations. If the search times out, the verdict is inconclusive
     #[arg(long = "max-time", value_name = "TIME", default_value = "1m", value_parser = crate::real_duration::parse)]
     time: Duration,
     /// Maximum size of a single line or operation in the history file
-    #[arg(long = "max-line", value_name = "BYTES", default_value = "256M", value_parser = bytes)]
+    #[arg(long = "max-line", value_name = "BYTES", default_value = "256M", value_parser = parse_bytes)]
     line: u64,
     /// Maximum nesting depth of a value in the history file
     #[arg(long = "max-depth", value_name = "LEVELS", default_value_t = 128, value_parser = RangedU64ValueParser::<usize>::new().range(..=MAX_DEPTH))]
     depth: usize,
     /// Maximum ratio of uncompressed to compressed size for a gzip file
-    #[arg(long = "max-ratio", value_name = "RATIO", default_value_t = Unpacking::default().most_times)]
+    #[arg(long = "max-ratio", value_name = "RATIO", default_value_t = DecompressionLimits::default().most_times)]
     ratio: u64,
 }
 
 /// The upper limit of `--max-depth`. Values are parsed recursively, so deeper nesting could overflow the stack.
 const MAX_DEPTH: u64 = 1000;
 
-static GIVEN: OnceLock<Arguments> = OnceLock::new();
+static CONFIGURED_LIMITS: OnceLock<Arguments> = OnceLock::new();
 
 /// Memory where this machine does not tell what it has.
-const USUAL_BYTES: u64 = 8 << 30;
+const DEFAULT_MEMORY_BYTES: u64 = 8 << 30;
 
 impl Arguments {
     /// Makes these the bounds of all that is read from now on, and gives those of searches.
-    pub(super) fn keep(self) -> linearizable::Limits {
-        let _ = GIVEN.set(self);
-        let usual = linearizable::Limits::default();
-        let bytes = address_space().map_or(usual.bytes, |left| usual.bytes.min(left / 4));
-        linearizable::Limits { time: self.time, bytes, ..usual }
+    pub(super) fn install(self) -> linearizable::Limits {
+        let _ = CONFIGURED_LIMITS.set(self);
+        let defaults = linearizable::Limits::default();
+        let bytes = remaining_address_space().map_or(defaults.bytes, |remaining| defaults.bytes.min(remaining / 4));
+        linearizable::Limits { time: self.time, bytes, ..defaults }
     }
 
-    fn of_reading(self) -> (formats::Limits, Unpacking) {
+    fn read_limits(self) -> (formats::Limits, DecompressionLimits) {
         let limits = formats::Limits {
             record_bytes: usize::try_from(self.line).unwrap_or(usize::MAX),
             depth: self.depth,
-            memory_bytes: self.memory.unwrap_or_else(memory),
+            memory_bytes: self.memory.unwrap_or_else(default_memory_limit),
         };
-        (limits, Unpacking { most_times: self.ratio, ..Unpacking::default() })
+        (limits, DecompressionLimits { most_times: self.ratio, ..DecompressionLimits::default() })
     }
 }
 
-fn given() -> (formats::Limits, Unpacking) {
-    GIVEN.get().map_or_else(Default::default, |given| given.of_reading())
+fn configured_read_limits() -> (formats::Limits, DecompressionLimits) {
+    CONFIGURED_LIMITS.get().map_or_else(Default::default, |arguments| arguments.read_limits())
 }
 
 /// [`formats::read`] within the bounds that were given.
 pub(super) fn read(bytes: impl BufRead, format: Option<Format>) -> Result<Imported, FormatError> {
-    let (limits, unpacking) = given();
-    formats::read_unpacking(bytes, format, limits, unpacking)
+    let (limits, unpacking) = configured_read_limits();
+    formats::read_with_decompression_limits(bytes, format, limits, unpacking)
 }
 
 /// [`formats::read_plain`] within the bounds that were given.
-pub(super) fn read_plain(bytes: impl BufRead, format: Option<Format>) -> Option<Compact> {
-    let (limits, unpacking) = given();
+pub(super) fn read_plain(bytes: impl BufRead, format: Option<Format>) -> Option<CompactHistory> {
+    let (limits, unpacking) = configured_read_limits();
     formats::read_plain(bytes, format, limits, unpacking)
 }
 
 /// [`formats::read_plain_appends`] within the bounds that were given.
 pub(super) fn read_plain_appends(bytes: impl BufRead, format: Option<Format>) -> Option<Appends> {
-    let (limits, unpacking) = given();
+    let (limits, unpacking) = configured_read_limits();
     formats::read_plain_appends(bytes, format, limits, unpacking)
 }
 
@@ -89,7 +89,7 @@ pub(super) fn read_plain_sessions(
     bytes: impl BufRead,
     format: Option<Format>,
 ) -> Option<(PlainSessions, Option<&'static str>)> {
-    let (limits, unpacking) = given();
+    let (limits, unpacking) = configured_read_limits();
     formats::read_plain_sessions(bytes, format, limits, unpacking)
 }
 
@@ -99,34 +99,38 @@ pub(super) fn read_plain_appends_to(
     bytes: impl BufRead,
     format: Option<Format>,
 ) -> Option<History> {
-    let (limits, unpacking) = given();
+    let (limits, unpacking) = configured_read_limits();
     formats::read_plain_appends_to(lists, bytes, format, limits, unpacking)
 }
 
 /// What a history may take where nobody says it: the rest is for those who judge it.
-fn memory() -> u64 {
-    let free = fs::read_to_string("/proc/meminfo").ok().and_then(|text| kibibytes(&text, "MemAvailable:"));
-    let bounds = [free.map(|free| free / 2), address_space().map(|left| left / 3)];
-    bounds.into_iter().flatten().min().unwrap_or(USUAL_BYTES)
+fn default_memory_limit() -> u64 {
+    let available_bytes =
+        fs::read_to_string("/proc/meminfo").ok().and_then(|text| parse_proc_bytes(&text, "MemAvailable:"));
+    let bounds = [
+        available_bytes.map(|available_bytes| available_bytes / 2),
+        remaining_address_space().map(|remaining| remaining / 3),
+    ];
+    bounds.into_iter().flatten().min().unwrap_or(DEFAULT_MEMORY_BYTES)
 }
 
 /// What is left of the addresses that `ulimit -v` allows, if it does not allow all.
-fn address_space() -> Option<u64> {
+fn remaining_address_space() -> Option<u64> {
     let limits = fs::read_to_string("/proc/self/limits").ok()?;
     let limit = limits.lines().find_map(|line| line.strip_prefix("Max address space"))?;
-    let most: u64 = limit.split_ascii_whitespace().next()?.parse().ok()?;
-    let taken = kibibytes(&fs::read_to_string("/proc/self/status").ok()?, "VmSize:")?;
-    Some(most.saturating_sub(taken))
+    let max_bytes: u64 = limit.split_ascii_whitespace().next()?.parse().ok()?;
+    let used_bytes = parse_proc_bytes(&fs::read_to_string("/proc/self/status").ok()?, "VmSize:")?;
+    Some(max_bytes.saturating_sub(used_bytes))
 }
 
 /// The bytes that a line `name: 12 kB` tells.
-fn kibibytes(text: &str, name: &str) -> Option<u64> {
+fn parse_proc_bytes(text: &str, name: &str) -> Option<u64> {
     let line = text.lines().find_map(|line| line.strip_prefix(name))?;
     line.trim().trim_end_matches(" kB").parse::<u64>().ok().map(|kibibytes| kibibytes << 10)
 }
 
 /// A number of bytes, perhaps with K, M, G or T behind it.
-fn bytes(text: &str) -> Result<u64, String> {
+fn parse_bytes(text: &str) -> Result<u64, String> {
     let number = text.trim_end_matches(|unit: char| unit.is_ascii_alphabetic());
     let shift = match text[number.len()..].to_ascii_uppercase().trim_end_matches('B').trim_end_matches('I') {
         "" => Some(0),
@@ -145,20 +149,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn bytes_are_written_as_people_write_them() {
+    fn parses_sizes_with_unit_suffixes() {
         for (text, expected) in
             [("12", 12), ("64k", 64 << 10), ("500M", 500 << 20), ("8GiB", 8 << 30), ("1TB", 1 << 40)]
         {
-            assert_eq!(bytes(text), Ok(expected));
+            assert_eq!(parse_bytes(text), Ok(expected));
         }
-        for wrong in ["", "G", "8X", "1.5G", "-1", "99999999999T"] {
-            assert!(bytes(wrong).is_err(), "{wrong}");
+        for invalid_input in ["", "G", "8X", "1.5G", "-1", "99999999999T"] {
+            assert!(parse_bytes(invalid_input).is_err(), "{invalid_input}");
         }
     }
 
     #[test]
-    fn the_kernel_tells_kibibytes() {
-        assert_eq!(kibibytes("A:  1 kB\nMemAvailable:    2048 kB\n", "MemAvailable:"), Some(2 << 20));
-        assert_eq!(kibibytes("", "MemAvailable:"), None);
+    fn converts_proc_kibibytes_to_bytes() {
+        assert_eq!(parse_proc_bytes("A:  1 kB\nMemAvailable:    2048 kB\n", "MemAvailable:"), Some(2 << 20));
+        assert_eq!(parse_proc_bytes("", "MemAvailable:"), None);
     }
 }

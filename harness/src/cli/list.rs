@@ -7,9 +7,9 @@ use netsplit_checker::judge;
 use netsplit_systems::system::{Claim, MINIMUM, System};
 use textwrap::{Options, WordSplitter, fill};
 
-use super::Failure;
-use super::output::{self, say};
-use crate::cluster::ready_made::READY_MADE;
+use super::CliError;
+use super::output::{self, print_info};
+use crate::cluster::ready_made::BUILT_IN_CLUSTERS;
 use crate::registry::Registry;
 use crate::serve::redis;
 use netsplit_nemesis::Nemesis;
@@ -24,14 +24,14 @@ use serde_json::json;
 pub(super) struct Arguments {
     /// The category to list [default: all categories]
     #[arg(value_name = "CATEGORY")]
-    what: Option<What>,
+    what: Option<Category>,
     /// Systems to describe in detail, including their guarantees and trade-offs. Requires the `systems` category
     #[arg(value_name = "SYSTEM")]
     systems: Vec<String>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
-enum What {
+enum Category {
     Systems,
     Workloads,
     #[value(alias = "faults")]
@@ -39,155 +39,160 @@ enum What {
     Models,
 }
 
-pub(super) fn list(arguments: &Arguments, registry: &Registry) -> Result<u8, Failure> {
-    let wanted = |what| arguments.what.is_none_or(|only| only == what);
+pub(super) fn list(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
+    let is_selected = |category| arguments.what.is_none_or(|selected| selected == category);
     if !arguments.systems.is_empty() {
-        return tell_all(arguments, registry);
+        return print_system_details(arguments, registry);
     }
-    let separate = || {
+    let print_separator = || {
         if arguments.what.is_none() {
-            say("");
+            print_info("");
         }
     };
-    output::tell("list", &document(registry));
-    if wanted(What::Systems) {
-        say("Simulated systems (use `netsplit list systems NAME` for details):");
+    output::emit_json("list", &to_json(registry));
+    if is_selected(Category::Systems) {
+        print_info("Simulated systems (use `netsplit list systems NAME` for details):");
         for system in registry.systems() {
-            tell_row(system.name, system.about);
+            print_row(system.name, system.about);
         }
-        say("");
-        if !registry.weakened().is_empty() {
-            say("Buggy variants (systems with a deliberate bug, used by `netsplit planted-bugs`):");
+        print_info("");
+        if !registry.buggy_variants().is_empty() {
+            print_info("Buggy variants (systems with a deliberate bug, used by `netsplit planted-bugs`):");
         }
-        for system in registry.weakened() {
-            tell_row(system.name, system.about);
-        }
-    }
-    if wanted(What::Systems) && !registry.ready_made().is_empty() {
-        say("");
-        say("Built-in servers (real programs that must be installed separately):");
-        for one in registry.ready_made() {
-            let missing = one.install_hint().map(|hint| format!(". {hint}"));
-            let about = format!("{}; gives up {}", one.about, one.gives_up);
-            tell_row(one.name, &format!("{about}{}", missing.unwrap_or_default()));
+        for system in registry.buggy_variants() {
+            print_row(system.name, system.about);
         }
     }
-    if wanted(What::Workloads) {
-        separate();
-        say("Workloads:");
+    if is_selected(Category::Systems) && !registry.builtin_servers().is_empty() {
+        print_info("");
+        print_info("Built-in servers (real programs that must be installed separately):");
+        for server in registry.builtin_servers() {
+            let install_hint = server.install_hint().map(|hint| format!(". {hint}"));
+            let about = format!("{}; gives up {}", server.about, server.gives_up);
+            print_row(server.name, &format!("{about}{}", install_hint.unwrap_or_default()));
+        }
+    }
+    if is_selected(Category::Workloads) {
+        print_separator();
+        print_info("Workloads:");
         for workload in registry.workloads() {
-            tell_row(workload.name, workload.about);
+            print_row(workload.name, workload.about);
         }
     }
-    if wanted(What::Nemeses) {
-        separate();
-        say("Nemeses (the faults to inject; combine them with `+`, as in `partition+crash`):");
+    if is_selected(Category::Nemeses) {
+        print_separator();
+        print_info("Nemeses (the faults to inject; combine them with `+`, as in `partition+crash`):");
         for nemesis in registry.nemeses() {
-            tell_row(nemesis.name, nemesis.about);
+            print_row(nemesis.name, nemesis.about);
         }
     }
-    if wanted(What::Models) {
-        separate();
-        say("Models for `netsplit check --model`:");
-        tell_row("", &judge::names().collect::<Vec<_>>().join(", "));
-        tell_row(
+    if is_selected(Category::Models) {
+        print_separator();
+        print_info("Models for `netsplit check --model`:");
+        print_row("", &judge::names().collect::<Vec<_>>().join(", "));
+        print_row(
             "MODEL/LEVEL",
             "checks transactions at an isolation level, such as list-append/serializable; the default level is strict \
              serializability",
         );
-        tell_row("independent-MODEL", "checks each key separately; values must be [key value] pairs");
+        print_row("independent-MODEL", "checks each key separately; values must be [key value] pairs");
     }
     Ok(0)
 }
 
 /// All that is known of the systems that are named.
-fn tell_all(arguments: &Arguments, registry: &Registry) -> Result<u8, Failure> {
-    if arguments.what != Some(What::Systems) {
-        return Err(Failure::wrong_use("details are available only for systems; use `netsplit list systems NAME`"));
+fn print_system_details(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
+    if arguments.what != Some(Category::Systems) {
+        return Err(CliError::usage("details are available only for systems; use `netsplit list systems NAME`"));
     }
     let systems: Vec<&System> = arguments
         .systems
         .iter()
-        .map(|name| match registry.ready_made().iter().find(|one| one.name == name) {
-            Some(one) => Ok(one.cluster().system()),
+        .map(|name| match registry.builtin_servers().iter().find(|server| server.name == name) {
+            Some(server) => Ok(server.cluster().system()),
             None => registry.system(name),
         })
         .collect::<Result<_, _>>()
-        .map_err(Failure::wrong_use)?;
-    output::tell("list", &document(registry));
-    systems.into_iter().for_each(tell);
-    let usual = MINIMUM.iter().filter(|family| **family != "none").copied().collect::<Vec<_>>().join(", ");
-    tell_columns("  The standard faults are: ", &usual);
+        .map_err(CliError::usage)?;
+    output::emit_json("list", &to_json(registry));
+    systems.into_iter().for_each(print_system);
+    let standard_faults = MINIMUM.iter().filter(|family| **family != "none").copied().collect::<Vec<_>>().join(", ");
+    print_wrapped("  The standard faults are: ", &standard_faults);
     Ok(0)
 }
 
 /// Everything, whatever was asked for: a program picks.
-fn document(registry: &Registry) -> serde_json::Value {
+fn to_json(registry: &Registry) -> serde_json::Value {
     let claim =
-        |claim: &Claim| json!({ "level": claim.level.word(), "under": claim.under, "weakened": claim.weakened });
-    let offers = |system: &System| system.offers.iter().map(|offer| offer.word()).collect::<Vec<_>>();
+        |claim: &Claim| json!({ "level": claim.level.description(), "under": claim.under, "weakened": claim.weakened });
+    let offers = |system: &System| system.offers.iter().map(|offer| offer.description()).collect::<Vec<_>>();
     let system = |system: &&System| {
         json!({
             "name": system.name, "about": system.about, "gives_up": system.gives_up, "source": system.source,
             "offers": offers(system), "claims": system.claims.iter().map(claim).collect::<Vec<_>>(),
         })
     };
-    let workload = |one: &&Workload| json!({ "name": one.name, "about": one.about, "needs": one.needs.iter().map(|it| it.word()).collect::<Vec<_>>() });
-    let nemesis = |one: &&Nemesis| json!({ "name": one.name, "about": one.about, "families": one.families });
+    let workload = |entry: &&Workload| json!({ "name": entry.name, "about": entry.about, "needs": entry.needs.iter().map(|requirement| requirement.description()).collect::<Vec<_>>() });
+    let nemesis = |entry: &&Nemesis| json!({ "name": entry.name, "about": entry.about, "families": entry.families });
     json!({
         "systems": registry.systems().iter().map(&system).collect::<Vec<_>>(),
-        "real_programs": registry.ready_made().iter().map(|one| json!({
-            "name": one.name, "about": one.about, "gives_up": one.gives_up, "missing": one.missing(),
+        "real_programs": registry.builtin_servers().iter().map(|entry| json!({
+            "name": entry.name, "about": entry.about, "gives_up": entry.gives_up, "missing": entry.first_missing_dependency(),
         })).collect::<Vec<_>>(),
-        "zoo": registry.weakened().iter().map(system).collect::<Vec<_>>(),
+        "zoo": registry.buggy_variants().iter().map(system).collect::<Vec<_>>(),
         "workloads": registry.workloads().iter().map(workload).collect::<Vec<_>>(),
         "nemeses": registry.nemeses().iter().map(nemesis).collect::<Vec<_>>(),
         "models": judge::names().collect::<Vec<_>>(),
     })
 }
 
-fn tell(system: &System) {
-    tell_row(system.name, system.about);
+fn print_system(system: &System) {
+    print_row(system.name, system.about);
     for claim in system.claims {
-        let (level, families) = (claim.level.word(), families(claim));
+        let (level, families) = (claim.level.description(), format_families(claim));
         if claim.weakened {
-            tell_part("violates", &format!("{level} {families}; anomalies: {}", anomalies(system)));
+            print_property("violates", &format!("{level} {families}; anomalies: {}", format_anomalies(system)));
         } else {
-            tell_part("guarantees", &format!("{level} {families}"));
+            print_property("guarantees", &format!("{level} {families}"));
         }
     }
-    tell_part("gives up", system.gives_up);
-    tell_part("supports", &system.offers.iter().map(|offer| offer.word()).collect::<Vec<_>>().join(", "));
+    print_property("gives up", system.gives_up);
+    print_property("supports", &system.offers.iter().map(|offer| offer.description()).collect::<Vec<_>>().join(", "));
     if let Some(fsync) = system.redis {
-        tell_part("storage", &format!("Redis, appendfsync {}", redis::word(fsync)));
+        print_property("storage", &format!("Redis, appendfsync {}", redis::appendfsync_value(fsync)));
     }
-    tell_part("source", system.source);
-    if let Some(one) = READY_MADE.iter().find(|one| one.name == system.name) {
-        let promised = iter::once(("documented", one.promised));
-        for (word, source) in promised.chain(one.published.map(|published| ("published", published))) {
-            tell_part(word, &format!("{} ({})", source.says, source.link));
+    print_property("source", system.source);
+    if let Some(server) = BUILT_IN_CLUSTERS.iter().find(|server| server.name == system.name) {
+        let documented_source = iter::once(("documented", server.promised));
+        for (label, source) in documented_source.chain(server.published.map(|published| ("published", published))) {
+            print_property(label, &format!("{} ({})", source.says, source.link));
         }
-        tell_part("install", one.server.install);
+        print_property("install", server.server.install);
     }
-    say("");
+    print_info("");
 }
 
 /// The fault families of a claim: the usual ones in three words.
-fn families(claim: &Claim) -> String {
-    let named = |families: &mut dyn Iterator<Item = &&'static str>| families.copied().collect::<Vec<_>>().join(", ");
+fn format_families(claim: &Claim) -> String {
+    let join_names =
+        |families: &mut dyn Iterator<Item = &&'static str>| families.copied().collect::<Vec<_>>().join(", ");
     let faults = claim.under.iter().filter(|family| **family != "none");
     if faults.clone().next().is_none() {
         return "without faults".into();
     }
-    if !MINIMUM.iter().all(|usual| claim.under.contains(usual)) {
-        return format!("under {}", named(&mut faults.into_iter()));
+    if !MINIMUM.iter().all(|standard_family| claim.under.contains(standard_family)) {
+        return format!("under {}", join_names(&mut faults.into_iter()));
     }
-    let more = named(&mut faults.filter(|family| !MINIMUM.contains(family)));
-    if more.is_empty() { "under the standard faults".into() } else { format!("under the standard faults plus {more}") }
+    let extra_families = join_names(&mut faults.filter(|family| !MINIMUM.contains(family)));
+    if extra_families.is_empty() {
+        "under the standard faults".into()
+    } else {
+        format!("under the standard faults plus {extra_families}")
+    }
 }
 
 /// What a system is known to be caught by.
-fn anomalies(system: &System) -> String {
+fn format_anomalies(system: &System) -> String {
     let mut names: Vec<&str> = Vec::new();
     for anomaly in system.story.failures.iter().flat_map(|failure| failure.anomalies) {
         if !names.contains(anomaly) {
@@ -198,26 +203,26 @@ fn anomalies(system: &System) -> String {
 }
 
 /// One thing about a system, with a word for it.
-fn tell_part(word: &str, text: &str) {
-    tell_columns(&format!("      {word:<13}"), text);
+fn print_property(label: &str, text: &str) {
+    print_wrapped(&format!("      {label:<13}"), text);
 }
 
 /// The longest name that has what it is beside it.
-const NAME: usize = 24;
+const NAME_WIDTH: usize = 24;
 
 /// A name and what it is, in two columns.
-fn tell_row(name: &str, about: &str) {
-    if name.len() > NAME {
-        say(&format!("  {name}"));
-        return tell_row("", about);
+fn print_row(name: &str, description: &str) {
+    if name.len() > NAME_WIDTH {
+        print_info(&format!("  {name}"));
+        return print_row("", description);
     }
-    tell_columns(&format!("  {name:<NAME$} "), about);
+    print_wrapped(&format!("  {name:<NAME_WIDTH$} "), description);
 }
 
 /// Text behind what stands before its first line.
-fn tell_columns(first: &str, text: &str) {
-    let rest = " ".repeat(first.len());
-    let width = output::columns().unwrap_or(110).clamp(60, 110);
-    let columns = Options::new(width).initial_indent(first).subsequent_indent(&rest).break_words(false);
-    say(&fill(text, columns.word_splitter(WordSplitter::NoHyphenation)));
+fn print_wrapped(prefix: &str, text: &str) {
+    let indent = " ".repeat(prefix.len());
+    let width = output::terminal_width().unwrap_or(110).clamp(60, 110);
+    let wrap_options = Options::new(width).initial_indent(prefix).subsequent_indent(&indent).break_words(false);
+    print_info(&fill(text, wrap_options.word_splitter(WordSplitter::NoHyphenation)));
 }

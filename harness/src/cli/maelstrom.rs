@@ -4,8 +4,8 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use super::Failure;
-use super::config::{Source, seeds};
+use super::CliError;
+use super::config::{PlanSource, seeds};
 use super::run::Batch;
 use crate::cluster::template::Template;
 use crate::maelstrom::Maelstrom;
@@ -48,10 +48,10 @@ struct Test {
     #[arg(long, default_value_t = 5)]
     node_count: usize,
     /// How long the clients send requests, in seconds of simulated time
-    #[arg(long, visible_alias = "duration", value_name = "SECONDS", default_value = "60", value_parser = seconds)]
+    #[arg(long, visible_alias = "duration", value_name = "SECONDS", default_value = "60", value_parser = parse_seconds)]
     time_limit: Duration,
     /// Total number of requests per simulated second
-    #[arg(long, default_value = "5", value_parser = rate)]
+    #[arg(long, default_value = "5", value_parser = parse_rate)]
     rate: u32,
     /// Number of clients, either in total (`10`) or per node (`4n`)
     #[arg(long, default_value = "2n")]
@@ -66,25 +66,25 @@ struct Test {
     #[arg(long, default_value = "none")]
     nemesis: String,
     /// Average duration of a fault, in seconds. This is also the average time between faults
-    #[arg(long, value_name = "SECONDS", default_value = "10", value_parser = seconds)]
+    #[arg(long, value_name = "SECONDS", default_value = "10", value_parser = parse_seconds)]
     nemesis_interval: Duration,
     /// Network topology for the `broadcast` workload, which tells each node who its neighbors are
     #[arg(long, value_enum, default_value = "grid")]
     topology: Topology,
     /// Fraction of requests that must succeed: a number from 0 to 1, or `total` for all requests
-    #[arg(long, value_parser = availability)]
+    #[arg(long, value_parser = parse_availability)]
     availability: Option<u32>,
     /// Comma-separated isolation levels to check in the transaction workloads
-    #[arg(long, value_delimiter = ',', default_value = "strict-serializable", value_parser = level)]
+    #[arg(long, value_delimiter = ',', default_value = "strict-serializable", value_parser = parse_isolation_level)]
     consistency_models: Vec<String>,
     /// Number of keys in use at a time in the transaction and `kafka` workloads
-    #[arg(long, default_value_t = 10, value_parser = positive)]
+    #[arg(long, default_value_t = 10, value_parser = parse_positive)]
     key_count: usize,
     /// Maximum number of operations in a transaction
-    #[arg(long, default_value_t = 4, value_parser = positive)]
+    #[arg(long, default_value_t = 4, value_parser = parse_positive)]
     max_txn_length: usize,
     /// Maximum number of writes to each key in the transaction and `kafka` workloads
-    #[arg(long, default_value_t = 16, value_parser = positive)]
+    #[arg(long, default_value_t = 16, value_parser = parse_positive)]
     max_writes_per_key: usize,
     /// Print each node's standard error
     #[arg(long)]
@@ -126,7 +126,7 @@ struct Test {
 /// How many clients.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Concurrency {
-    All(usize),
+    Total(usize),
     PerNode(usize),
 }
 
@@ -134,11 +134,11 @@ impl std::str::FromStr for Concurrency {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Concurrency, String> {
-        let number = |text: &str| text.parse().ok().filter(|number| *number > 0);
+        let parse_count = |text: &str| text.parse().ok().filter(|parse_count| *parse_count > 0);
         let parsed = match text.strip_suffix('n') {
             Some("") => Some(Concurrency::PerNode(1)),
-            Some(each) => number(each).map(Concurrency::PerNode),
-            None => number(text).map(Concurrency::All),
+            Some(per_node) => parse_count(per_node).map(Concurrency::PerNode),
+            None => parse_count(text).map(Concurrency::Total),
         };
         parsed.ok_or_else(|| {
             "expected a positive number of clients, such as `10`, or a number per node, such as `4n`".to_owned()
@@ -147,7 +147,7 @@ impl std::str::FromStr for Concurrency {
 }
 
 /// Seconds, or a duration as other commands take it.
-fn seconds(text: &str) -> Result<Duration, String> {
+fn parse_seconds(text: &str) -> Result<Duration, String> {
     let seconds = text.parse::<f64>().ok().and_then(|seconds| Duration::try_from_secs_f64(seconds).ok());
     let parsed = seconds.or_else(|| humantime::parse_duration(text).ok());
     parsed
@@ -155,13 +155,13 @@ fn seconds(text: &str) -> Result<Duration, String> {
         .ok_or_else(|| "expected a positive number of seconds, such as `20`".to_owned())
 }
 
-fn rate(text: &str) -> Result<u32, String> {
+fn parse_rate(text: &str) -> Result<u32, String> {
     let rate = text.parse::<f64>().ok().filter(|rate| *rate > 0.0 && *rate <= 100_000.0);
     #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "it was just compared")]
     rate.map(|rate| rate.ceil() as u32).ok_or_else(|| "expected a positive number up to 100000".to_owned())
 }
 
-fn positive(text: &str) -> Result<usize, String> {
+fn parse_positive(text: &str) -> Result<usize, String> {
     text.parse()
         .ok()
         .filter(|number| (1..=10_000).contains(number))
@@ -169,48 +169,60 @@ fn positive(text: &str) -> Result<usize, String> {
 }
 
 /// In millionths.
-fn availability(text: &str) -> Result<u32, String> {
-    let share = if text == "total" { Some(1.0) } else { text.parse::<f64>().ok() };
-    let share = share.filter(|share| (0.0..=1.0).contains(share));
+fn parse_availability(text: &str) -> Result<u32, String> {
+    let fraction = if text == "total" { Some(1.0) } else { text.parse::<f64>().ok() };
+    let fraction = fraction.filter(|fraction| (0.0..=1.0).contains(fraction));
     #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "it is from 0 to 1")]
-    share.map(|share| (share * 1e6).round() as u32).ok_or_else(|| "expected `total` or a number from 0 to 1".to_owned())
+    fraction
+        .map(|fraction| (fraction * 1e6).round() as u32)
+        .ok_or_else(|| "expected `total` or a number from 0 to 1".to_owned())
 }
 
-fn level(text: &str) -> Result<String, String> {
-    let (name, known) = (text.trim(), netsplit_checker::txn::Model::ALL.iter().map(|model| model.name()));
-    if known.clone().any(|known| known == name) {
+fn parse_isolation_level(text: &str) -> Result<String, String> {
+    let (name, known_names) = (text.trim(), netsplit_checker::txn::Model::ALL.iter().map(|model| model.name()));
+    if known_names.clone().any(|known_names| known_names == name) {
         return Ok(name.to_owned());
     }
-    Err(format!("expected one of {}", known.collect::<Vec<_>>().join(", ")))
+    Err(format!("expected one of {}", known_names.collect::<Vec<_>>().join(", ")))
 }
 
-pub(super) fn maelstrom(arguments: &Arguments, registry: &Registry) -> Result<u8, Failure> {
+pub(super) fn maelstrom(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     let Command::Test(test) = &arguments.command;
-    require_engine().map_err(Failure::harness)?;
-    let program = program::find(&test.bin).map_err(Failure::wrong_use)?;
+    require_engine().map_err(CliError::internal)?;
+    let program = program::find(&test.bin).map_err(CliError::usage)?;
     let command = [vec![program.path], test.args.clone()].concat();
     let mut cluster = test.options().cluster(&command, test.node_count);
-    let folders = program.folders.map(|folders| ("PATH".to_owned(), Template::literal(&folders)));
-    cluster.environment.extend(folders);
+    let search_path = program.search_path.map(|search_path| ("PATH".to_owned(), Template::literal(&search_path)));
+    cluster.environment.extend(search_path);
     cluster.allow();
     let registry = registry.with_cluster(&cluster);
     let config = Config {
         nemesis: test.nemesis.clone(),
         nodes: test.node_count,
         clients: match test.concurrency {
-            Concurrency::All(clients) => clients,
+            Concurrency::Total(clients) => clients,
             Concurrency::PerNode(clients) => clients.saturating_mul(test.node_count),
         },
         time_limit: test.time_limit,
         rate: test.rate,
-        ..Config::first_of(&registry).expect("a Maelstrom cluster always has a workload")
+        ..Config::for_first_system(&registry).expect("a Maelstrom cluster always has a workload")
     };
-    let source = Source::of(config, &registry)?.with_schedule(test.schedule.as_deref())?;
+    let source = PlanSource::from_config(config, &registry)?.with_schedule(test.schedule.as_deref())?;
     let seeds = test.runs.map_or_else(|| test.seed.clone(), |count| 0..count);
     let out: &Path = &test.out;
-    let tells_log = test.log_stderr || test.log_net_send || test.log_net_recv;
-    let shrinks = !test.no_shrink;
-    Batch { source, seeds, jobs: test.jobs, require: false, redis_version: None, out, tells_log, shrinks }.run()
+    let print_log = test.log_stderr || test.log_net_send || test.log_net_recv;
+    let shrink_failures = !test.no_shrink;
+    Batch {
+        source,
+        seeds,
+        jobs: test.jobs,
+        require_coverage: false,
+        redis_version: None,
+        out,
+        print_log,
+        shrink_failures,
+    }
+    .run()
 }
 
 impl Test {
@@ -237,17 +249,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn numbers_are_read_as_maelstrom_reads_them() {
+    fn parses_values_like_maelstrom() {
         assert_eq!("4n".parse(), Ok(Concurrency::PerNode(4)));
-        assert_eq!("10".parse(), Ok(Concurrency::All(10)));
+        assert_eq!("10".parse(), Ok(Concurrency::Total(10)));
         assert!("0n".parse::<Concurrency>().is_err() && "x".parse::<Concurrency>().is_err());
-        assert_eq!((availability("total"), availability("0.995")), (Ok(1_000_000), Ok(995_000)));
-        assert!(availability("2").is_err());
+        assert_eq!((parse_availability("total"), parse_availability("0.995")), (Ok(1_000_000), Ok(995_000)));
+        assert!(parse_availability("2").is_err());
         assert_eq!(
-            (seconds("20"), seconds("1.5"), seconds("2m")),
+            (parse_seconds("20"), parse_seconds("1.5"), parse_seconds("2m")),
             (Ok(Duration::from_secs(20)), Ok(Duration::from_millis(1500)), Ok(Duration::from_mins(2)))
         );
-        assert_eq!((rate("0.5"), rate("1000")), (Ok(1), Ok(1000)));
-        assert!(level("serializable").is_ok() && level("serial").is_err());
+        assert_eq!((parse_rate("0.5"), parse_rate("1000")), (Ok(1), Ok(1000)));
+        assert!(parse_isolation_level("serializable").is_ok() && parse_isolation_level("serial").is_err());
     }
 }

@@ -9,14 +9,14 @@ use std::path::{Component, Path};
 
 use csv::{ReaderBuilder, StringRecord, Trim};
 use netsplit_checker::Verdict;
-use netsplit_checker::judge::{self, Judgement, Unjudged};
+use netsplit_checker::judge::{self, JudgeError, Judgement};
 use netsplit_checker::models::{Options, UnknownModel};
 use netsplit_checker::txn::Model;
 use serde::Deserialize;
 
-use super::Failure;
-use super::check::{judge_file, unjudged};
-use super::output::{self, say};
+use super::CliError;
+use super::check::{check_file, model_usage_error};
+use super::output::{self, print_info};
 use crate::untrusted;
 use serde_json::json;
 
@@ -35,74 +35,74 @@ struct Row {
 }
 
 /// How a row ended.
-enum Ended {
+enum RowOutcome {
     Agrees,
     Disagrees,
     NotScored,
     NotSupported,
 }
 
-/// What a row can expect, in the words of [`word`].
+/// What a row can expect, in the words of [`verdict_name`].
 const VERDICTS: [&str; 3] = ["ok", "invalid", "unknown"];
 
 /// The largest table that is read, in bytes.
-const LARGEST_MANIFEST_BYTES: u64 = 64 << 20;
+const MAX_MANIFEST_BYTES: u64 = 64 << 20;
 
 /// No row was scored.
-const VACUOUS: u8 = 2;
+const EXIT_VACUOUS: u8 = 2;
 
 /// Judges every row; 0 only if some row was scored and every one of these agrees.
-pub(super) fn check(manifest: &Path, options: Options) -> Result<u8, Failure> {
-    let named = |error: &dyn std::fmt::Display| Failure::wrong_use(format!("{}: {error}", manifest.display()));
+pub(super) fn check(manifest: &Path, options: Options) -> Result<u8, CliError> {
+    let manifest_error = |error: &dyn std::fmt::Display| CliError::usage(format!("{}: {error}", manifest.display()));
     if manifest.is_dir() {
-        return Err(named(&"expected a manifest file, but this is a directory"));
+        return Err(manifest_error(&"expected a manifest file, but this is a directory"));
     }
-    let text = untrusted::text(manifest, LARGEST_MANIFEST_BYTES).map_err(|error| named(&error))?;
-    let (columns, rows) = table(&text).map_err(|error| named(&error))?;
-    for needed in ["file", "model", "expected"] {
-        if !columns.iter().any(|column| column == needed) {
-            return Err(named(&format!("the manifest header has no `{needed}` column")));
+    let text = untrusted::read_text(manifest, MAX_MANIFEST_BYTES).map_err(|error| manifest_error(&error))?;
+    let (columns, rows) = parse_table(&text).map_err(|error| manifest_error(&error))?;
+    for required_column in ["file", "model", "expected"] {
+        if !columns.iter().any(|column| column == required_column) {
+            return Err(manifest_error(&format!("the manifest header has no `{required_column}` column")));
         }
     }
-    let folder = manifest.parent().unwrap_or(Path::new("."));
+    let dir = manifest.parent().unwrap_or(Path::new("."));
     let mut counts = [0_usize; 4];
-    for (at, row) in rows.iter().enumerate() {
-        let mut row: Row = row.deserialize(Some(&columns)).map_err(|error| named(&error))?;
-        for word in [&mut row.model, &mut row.format, &mut row.expected] {
-            word.make_ascii_lowercase();
+    for (index, row) in rows.iter().enumerate() {
+        let mut row: Row = row.deserialize(Some(&columns)).map_err(|error| manifest_error(&error))?;
+        for label in [&mut row.model, &mut row.format, &mut row.expected] {
+            label.make_ascii_lowercase();
         }
-        let leaves = |part| !matches!(part, Component::Normal(_) | Component::CurDir);
-        if Path::new(&row.file).components().any(leaves) {
-            return Err(named(&format!(
+        let escapes_dir = |part| !matches!(part, Component::Normal(_) | Component::CurDir);
+        if Path::new(&row.file).components().any(escapes_dir) {
+            return Err(manifest_error(&format!(
                 "row {}: `{}` is outside the manifest's directory",
-                at + 1,
+                index + 1,
                 row.file.escape_debug()
             )));
         }
-        let in_row = |failure: Failure| Failure {
-            message: format!("{}: row {}: {}", manifest.display(), at + 1, failure.message),
+        let add_row_context = |failure: CliError| CliError {
+            message: format!("{}: row {}: {}", manifest.display(), index + 1, failure.message),
             ..failure
         };
-        let (ended, description) = judge_row(folder, &row, options).map_err(in_row)?;
-        let word = match ended {
-            Ended::Agrees => "agree",
-            Ended::Disagrees => "DISAGREE",
-            Ended::NotScored => "not scored",
-            Ended::NotSupported => "not supported",
+        let (outcome, description) = check_row(dir, &row, options).map_err(add_row_context)?;
+        let label = match outcome {
+            RowOutcome::Agrees => "agree",
+            RowOutcome::Disagrees => "DISAGREE",
+            RowOutcome::NotScored => "not scored",
+            RowOutcome::NotSupported => "not supported",
         };
-        counts[ended as usize] += 1;
+        counts[outcome as usize] += 1;
         let (model, file) = (row.model.escape_debug().to_string(), row.file.escape_debug());
-        say(&format!("{word:<14} {model:<28} {description:<34} {file}"));
-        output::tell("row", &json!({ "file": row.file, "model": row.model, "ended": word, "told": description }));
+        print_info(&format!("{label:<14} {model:<28} {description:<34} {file}"));
+        output::emit_json("row", &json!({ "file": row.file, "model": row.model, "ended": label, "told": description }));
     }
     let [agree, disagree, not_scored, not_supported] = counts;
-    say("");
-    say(&format!(
+    print_info("");
+    print_info(&format!(
         "{} histories: {agree} agree, {disagree} disagree, {not_scored} not scored, {not_supported} with an unsupported model",
         counts.iter().sum::<usize>()
     ));
     match (disagree, agree) {
-        (0, 0) => Ok(VACUOUS),
+        (0, 0) => Ok(EXIT_VACUOUS),
         (0, _) => Ok(0),
         _ => Ok(1),
     }
@@ -110,103 +110,103 @@ pub(super) fn check(manifest: &Path, options: Options) -> Result<u8, Failure> {
 
 /// The names of the columns in lower case, and the rows in which anything is written, as whatever spreadsheet saved them:
 /// with a title or `sep=;` above the header, and any separator.
-fn table(text: &str) -> csv::Result<(StringRecord, Vec<StringRecord>)> {
+fn parse_table(text: &str) -> csv::Result<(StringRecord, Vec<StringRecord>)> {
     let is_header = |line: &&str| ["file", "model"].iter().all(|name| line.to_ascii_lowercase().contains(name));
     let header = text.lines().find(is_header).or(text.lines().next()).unwrap_or_default();
     let text = &text[text.find(header).unwrap_or(0)..];
-    let times = |separator: &u8| header.bytes().filter(|byte| byte == separator).count();
-    let separator = [b'\t', b';', b','].into_iter().max_by_key(times).unwrap_or(b',');
-    let mut table =
+    let occurrences = |separator: &u8| header.bytes().filter(|byte| byte == separator).count();
+    let separator = [b'\t', b';', b','].into_iter().max_by_key(occurrences).unwrap_or(b',');
+    let mut reader =
         ReaderBuilder::new().delimiter(separator).flexible(true).trim(Trim::All).from_reader(text.as_bytes());
-    let columns = table.headers()?.iter().map(str::to_ascii_lowercase).collect();
+    let columns = reader.headers()?.iter().map(str::to_ascii_lowercase).collect();
     let is_empty = |row: &StringRecord| row.iter().all(|cell| matches!(cell, "" | "```"));
-    let rows = table.records().filter(|row| !row.as_ref().is_ok_and(is_empty)).collect::<csv::Result<_>>()?;
+    let rows = reader.records().filter(|row| !row.as_ref().is_ok_and(is_empty)).collect::<csv::Result<_>>()?;
     Ok((columns, rows))
 }
 
 /// How one row ended, and what was found against what was expected.
-fn judge_row(folder: &Path, row: &Row, options: Options) -> Result<(Ended, String), Failure> {
-    if matches!(judge::knows(&row.model, None), Err(Unjudged::Model(UnknownModel::Name(_)))) {
-        return Ok((Ended::NotSupported, format!("expected {}", row.expected)));
+fn check_row(dir: &Path, row: &Row, options: Options) -> Result<(RowOutcome, String), CliError> {
+    if matches!(judge::validate_model(&row.model, None), Err(JudgeError::Model(UnknownModel::Name(_)))) {
+        return Ok((RowOutcome::NotSupported, format!("expected {}", row.expected)));
     }
     if !VERDICTS.contains(&row.expected.as_str()) {
-        let expected = untrusted::shown(&row.expected, 80);
-        return Err(Failure::wrong_use(format!(
+        let expected = untrusted::sanitize(&row.expected, 80);
+        return Err(CliError::usage(format!(
             "unknown expected verdict `{expected}`; use one of: {}",
             VERDICTS.join(", ")
         )));
     }
-    let stated = |text: &str| (!text.is_empty()).then(|| text.to_owned());
-    let (init, file) = (stated(&row.init), folder.join(&row.file));
-    judge::knows(&row.model, init.as_deref()).map_err(|error| unjudged(&error))?;
-    let format = stated(&row.format).map(|format| format.parse()).transpose().map_err(Failure::wrong_use)?;
+    let non_empty = |text: &str| (!text.is_empty()).then(|| text.to_owned());
+    let (init, file) = (non_empty(&row.init), dir.join(&row.file));
+    judge::validate_model(&row.model, init.as_deref()).map_err(|error| model_usage_error(&error))?;
+    let format = non_empty(&row.format).map(|format| format.parse()).transpose().map_err(CliError::usage)?;
     // A pipe would be waited for.
     if file.exists() && !file.is_file() {
-        return Err(Failure::wrong_use(format!("{}: not a regular file", file.display())));
+        return Err(CliError::usage(format!("{}: not a regular file", file.display())));
     }
-    let judge = |model: &str| judge_file(&file, model, init.as_deref(), format, options);
-    let judged = match judge(&row.model) {
-        Ok(judged) => with_levels(judged, row, judge)?,
+    let check_model = |model: &str| check_file(&file, model, init.as_deref(), format, options);
+    let judgement = match check_model(&row.model) {
+        Ok(judgement) => with_levels(judgement, row, check_model)?,
         // A history that can't be judged is one that disagrees; one that is not there is a mistake in the table.
-        Err(failure) if failure.exit_code == super::WRONG_USE && file.is_file() => {
-            let ended = if row.expected == "unknown" { Ended::NotScored } else { Ended::Disagrees };
-            return Ok((ended, failure.message));
+        Err(failure) if failure.exit_code == super::EXIT_USAGE && file.is_file() => {
+            let outcome = if row.expected == "unknown" { RowOutcome::NotScored } else { RowOutcome::Disagrees };
+            return Ok((outcome, failure.message));
         }
         Err(failure) => return Err(failure),
     };
-    let found = word(&judged.verdict);
-    let wrong = differing_levels(&row.levels, &judged)?;
-    let mut description = format!("{found}, expected {}", row.expected);
-    if !wrong.is_empty() {
-        description = format!("{description}; {}", wrong.join(", "));
+    let actual = verdict_name(&judgement.verdict);
+    let mismatches = differing_levels(&row.levels, &judgement)?;
+    let mut description = format!("{actual}, expected {}", row.expected);
+    if !mismatches.is_empty() {
+        description = format!("{description}; {}", mismatches.join(", "));
     }
-    let ended = match row.expected.as_str() {
-        "unknown" => Ended::NotScored,
-        expected if expected == found && wrong.is_empty() => Ended::Agrees,
-        _ => Ended::Disagrees,
+    let outcome = match row.expected.as_str() {
+        "unknown" => RowOutcome::NotScored,
+        expected if expected == actual && mismatches.is_empty() => RowOutcome::Agrees,
+        _ => RowOutcome::Disagrees,
     };
-    Ok((ended, description))
+    Ok((outcome, description))
 }
 
 /// Adds the levels above the one that is claimed, as far as any is stated.
 fn with_levels(
-    mut judged: Judgement,
+    mut judgement: Judgement,
     row: &Row,
-    judge: impl Fn(&str) -> Result<Judgement, Failure>,
-) -> Result<Judgement, Failure> {
+    check_model: impl Fn(&str) -> Result<Judgement, CliError>,
+) -> Result<Judgement, CliError> {
     let (kind, _) = row.model.split_once('/').unwrap_or((&row.model, ""));
     let is_missing = |level: &&str| {
-        let is_timed = Model::named(level).is_some_and(Model::keeps_real_time);
-        !is_timed && !judged.levels.contains_key(*level) && row.levels.contains(&format!("\"{level}\""))
+        let needs_real_time = Model::from_name(level).is_some_and(Model::respects_real_time);
+        !needs_real_time && !judgement.levels.contains_key(*level) && row.levels.contains(&format!("\"{level}\""))
     };
     let missing: Vec<&str> =
-        judge::levels(kind).into_iter().filter(|_| !judged.levels.is_empty()).filter(is_missing).collect();
+        judge::levels(kind).into_iter().filter(|_| !judgement.levels.is_empty()).filter(is_missing).collect();
     for level in missing {
-        judged.levels.extend(judge(&format!("{kind}/{level}"))?.levels);
+        judgement.levels.extend(check_model(&format!("{kind}/{level}"))?.levels);
     }
-    Ok(judged)
+    Ok(judgement)
 }
 
 /// The levels of isolation that differ from those stated.
-fn differing_levels(levels: &str, judged: &Judgement) -> Result<Vec<String>, Failure> {
+fn differing_levels(levels: &str, judgement: &Judgement) -> Result<Vec<String>, CliError> {
     if levels.is_empty() {
         return Ok(Vec::new());
     }
     let expected: BTreeMap<String, String> = serde_json::from_str(levels).map_err(|error| {
-        Failure::wrong_use(format!("the levels `{}` are not valid JSON: {error}", levels.escape_debug()))
+        CliError::usage(format!("the levels `{}` are not valid JSON: {error}", levels.escape_debug()))
     })?;
-    let mut wrong = Vec::new();
+    let mut mismatches = Vec::new();
     for (level, expected) in expected.iter().filter(|(_, expected)| *expected != "unknown") {
-        let found = judged.levels.get(level.as_str()).map_or("not checked", word);
-        if found != expected {
-            wrong.push(format!("{level} {found}, expected {expected}"));
+        let actual = judgement.levels.get(level.as_str()).map_or("not checked", verdict_name);
+        if actual != expected {
+            mismatches.push(format!("{level} {actual}, expected {expected}"));
         }
     }
-    Ok(wrong)
+    Ok(mismatches)
 }
 
 /// A verdict in the words of a manifest.
-fn word(verdict: &Verdict) -> &'static str {
+fn verdict_name(verdict: &Verdict) -> &'static str {
     match verdict {
         Verdict::Valid { .. } => "ok",
         Verdict::Invalid(_) => "invalid",

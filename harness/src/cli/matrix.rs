@@ -9,16 +9,16 @@ use std::time::Duration;
 use clap::{Args, FromArgMatches};
 
 use super::bar::with_bar;
-use super::planted_bugs::write;
-use super::{Failure, cores, interrupt, make_folder, say, unwritten};
+use super::planted_bugs::write_file;
+use super::{CliError, cpu_count, create_output_dir, interrupt, print_info, write_error};
 use crate::browse::index;
 use crate::cluster;
 use crate::plan::LinkLatency;
 use crate::registry::Registry;
-use crate::untrusted::quoted;
-use netsplit_campaign::NotRun;
+use crate::untrusted::shell_quote;
+use netsplit_campaign::SweepError;
 use netsplit_campaign::cell::RunSize;
-use netsplit_campaign::jobs::Halted;
+use netsplit_campaign::jobs::JobsError;
 use netsplit_compare::comparison::aggregate::Aggregate;
 use netsplit_compare::comparison::{Scope, counterexamples, describe, gallery, literature, messages, page, stored};
 use netsplit_compare::lessons;
@@ -43,10 +43,10 @@ Examples:
 The exit code is 0 if the files were written, and 1 if --check found a difference.";
 
 /// The families of a quick comparison.
-const QUICK: &str = "none,partition,crash,power-loss";
+const QUICK_NEMESES: &str = "none,partition,crash,power-loss";
 
 /// As many candidates are asked about for each counterexample, in full and in a quick comparison.
-const CANDIDATES: (usize, usize) = (2000, 16);
+const MAX_SHRINK_CANDIDATES: (usize, usize) = (2000, 16);
 
 /// The tables of the gallery, for programs and for people.
 const GALLERY_TABLE: &str = "gallery/gallery.csv";
@@ -113,63 +113,64 @@ pub(super) struct Arguments {
 }
 
 impl Arguments {
-    fn scope(&self, registry: &Registry) -> Result<Scope, Failure> {
+    fn scope(&self, registry: &Registry) -> Result<Scope, CliError> {
         let systems = self.systems.iter().map(|name| registry.system(name.trim()));
-        let systems: Vec<_> = systems.collect::<Result<_, _>>().map_err(Failure::wrong_use)?;
+        let systems: Vec<_> = systems.collect::<Result<_, _>>().map_err(CliError::usage)?;
         let nemeses: Vec<String> = match self.nemeses.as_slice() {
-            [] if self.quick => QUICK.split(',').map(str::to_owned).collect(),
-            [] => registry.nemeses_of_comparison().iter().map(|nemesis| nemesis.name.to_owned()).collect(),
-            some => some.iter().map(|name| name.trim().to_owned()).collect(),
+            [] if self.quick => QUICK_NEMESES.split(',').map(str::to_owned).collect(),
+            [] => registry.comparison_nemeses().iter().map(|nemesis| nemesis.name.to_owned()).collect(),
+            explicit_names => explicit_names.iter().map(|name| name.trim().to_owned()).collect(),
         };
         let nemeses = nemeses.iter().map(|names| registry.normalize_nemeses(names));
-        let nemeses: Vec<String> = nemeses.collect::<Result<_, _>>().map_err(Failure::wrong_use)?;
-        let cluster = self.cluster.as_deref().map(cluster::read).transpose().map_err(Failure::wrong_use)?;
+        let nemeses: Vec<String> = nemeses.collect::<Result<_, _>>().map_err(CliError::usage)?;
+        let cluster = self.cluster.as_deref().map(cluster::read).transpose().map_err(CliError::usage)?;
         let cluster = cluster.and_then(|cluster| {
             cluster.allow();
-            super::config::with_timeouts(registry.with_cluster(&cluster)).cluster().cloned()
+            super::config::with_observed_timeouts(registry.with_cluster(&cluster)).cluster().cloned()
         });
-        let own = cluster.as_ref().map(cluster::ProgramCluster::system);
+        let custom_system = cluster.as_ref().map(cluster::ProgramCluster::system);
         let systems = if systems.is_empty() { registry.systems().to_vec() } else { systems };
-        let (length, rate) = if self.quick { (5, 30) } else { (15, 50) };
-        let usual = RunSize::of_length(Duration::from_secs(length));
+        let (length_secs, rate) = if self.quick { (5, 30) } else { (15, 50) };
+        let default_size = RunSize::with_length(Duration::from_secs(length_secs));
         Ok(Scope {
-            registry: own.map_or_else(|| registry.clone(), |own| registry.clone().with_system(own)),
-            systems: own.into_iter().chain(systems).collect(),
+            registry: custom_system
+                .map_or_else(|| registry.clone(), |custom_system| registry.clone().with_system(custom_system)),
+            systems: custom_system.into_iter().chain(systems).collect(),
             nemeses,
             seeds: self.seeds.unwrap_or(if self.quick { 6 } else { 10 }),
-            size: RunSize { nodes: self.nodes, latency: self.latency, rate, ..usual },
+            size: RunSize { nodes: self.nodes, latency: self.latency, rate, ..default_size },
             cluster,
         })
     }
 
     /// A first impression does not take the place of a comparison.
-    fn out(&self) -> &Path {
+    fn out_dir(&self) -> &Path {
         self.out.as_deref().unwrap_or(Path::new(if self.quick { "results/quick" } else { "results" }))
     }
 
     fn jobs(&self) -> usize {
-        self.jobs.map_or_else(cores, usize::from)
+        self.jobs.map_or_else(cpu_count, usize::from)
     }
 
     /// With the scope of the comparison that is there, if none is asked for: its page tells the command that made it.
-    fn in_scope_of(&self, page: &str) -> Result<Arguments, Failure> {
-        let is_asked = self.quick
+    fn with_saved_scope(&self, page: &str) -> Result<Arguments, CliError> {
+        let has_explicit_scope = self.quick
             || self.seeds.is_some()
             || !(self.systems.is_empty() && self.nemeses.is_empty())
             || self.cluster.is_some()
             || self.nodes != RunSize::default().nodes
-            || !self.latency.is_usual();
-        let command = describe::command_in(page).filter(|_| !is_asked).unwrap_or_default();
+            || !self.latency.is_default();
+        let command = describe::parse_command(page).filter(|_| !has_explicit_scope).unwrap_or_default();
         // the name of the program stands before the command's own
-        let words = command.split_whitespace().skip(1);
-        let parsed = Arguments::augment_args(clap::Command::new("matrix")).try_get_matches_from(words);
-        let there = parsed.and_then(|words| Arguments::from_arg_matches(&words)).map_err(|error| {
-            Failure::wrong_use(format!(
+        let args = command.split_whitespace().skip(1);
+        let parsed = Arguments::augment_args(clap::Command::new("matrix")).try_get_matches_from(args);
+        let saved_arguments = parsed.and_then(|args| Arguments::from_arg_matches(&args)).map_err(|error| {
+            CliError::usage(format!(
                 "matrix.md was generated by `{command}`, which is not a valid command: {}",
                 error.kind()
             ))
         })?;
-        let scope = if is_asked { self } else { &there };
+        let scope = if has_explicit_scope { self } else { &saved_arguments };
         Ok(Arguments { check: self.check, jobs: self.jobs, out: self.out.clone(), ..scope.clone() })
     }
 
@@ -188,22 +189,22 @@ impl Arguments {
         let file = scope.cluster.as_ref().and_then(|cluster| cluster.file.as_deref());
         let RunSize { nodes, latency, .. } = scope.size;
         let flags = [
-            file.map(|file| format!(" --config {}", quoted(file))),
+            file.map(|file| format!(" --config {}", shell_quote(file))),
             (nodes != RunSize::default().nodes).then(|| format!(" --nodes {nodes}")),
-            (!latency.is_usual()).then(|| format!(" --latency {latency}")),
+            (!latency.is_default()).then(|| format!(" --latency {latency}")),
         ];
         command.extend(flags.into_iter().flatten());
         command
     }
 }
 
-pub(super) fn matrix(arguments: &Arguments, registry: &Registry) -> Result<u8, Failure> {
-    interrupt::listen("stopping after the current runs; no table will be written");
+pub(super) fn matrix(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
+    interrupt::install_handlers("stopping after the current runs; no table will be written");
     if let Some(sample) = arguments.check {
         return check::check(arguments, registry, sample.into());
     }
     if arguments.render_only {
-        return check::render_again(arguments, registry);
+        return check::regenerate(arguments, registry);
     }
     if arguments.servers {
         return servers::measure(arguments, registry);
@@ -212,97 +213,108 @@ pub(super) fn matrix(arguments: &Arguments, registry: &Registry) -> Result<u8, F
         return measure_messages(arguments, registry);
     }
     if arguments.lessons {
-        write_lessons(arguments.out(), registry)?;
-        write_index(arguments.out())?;
+        write_lessons(arguments.out_dir(), registry)?;
+        write_index(arguments.out_dir())?;
         return Ok(0);
     }
     let scope = arguments.scope(registry)?;
-    let (out, most) = (arguments.out(), if arguments.quick { CANDIDATES.1 } else { CANDIDATES.0 });
-    make_folder(out)?;
-    let (aggregates, gallery) = with_bar(arguments.jobs(), |jobs, _| -> Result<_, Halted<NotRun>> {
+    let (out, max_candidates) =
+        (arguments.out_dir(), if arguments.quick { MAX_SHRINK_CANDIDATES.1 } else { MAX_SHRINK_CANDIDATES.0 });
+    create_output_dir(out)?;
+    let (aggregates, gallery) = with_bar(arguments.jobs(), |jobs, _| -> Result<_, JobsError<SweepError>> {
         let aggregates = scope.measure(&scope.cells(), jobs)?;
-        let found = gallery::find(&scope, &aggregates, !arguments.quick, jobs)?;
-        let sizes = gallery::write(&scope, &found, most, &out.join(counterexamples::FOLDER), jobs)?;
-        Ok((aggregates, counterexamples::programs(&found.into_iter().zip(sizes).collect::<Vec<_>>())))
+        let examples = gallery::find(&scope, &aggregates, !arguments.quick, jobs)?;
+        let sizes = gallery::write(&scope, &examples, max_candidates, &out.join(counterexamples::GALLERY_DIR), jobs)?;
+        Ok((aggregates, counterexamples::data_table(&examples.into_iter().zip(sizes).collect::<Vec<_>>())))
     })?;
-    let programs = describe::programs(&aggregates);
-    write(&out.join("matrix.csv"), &programs.csv())?;
+    let csv_table = describe::data_table(&aggregates);
+    write_file(&out.join("matrix.csv"), &csv_table.csv())?;
     if !arguments.quick {
-        let sent = with_bar(arguments.jobs(), |jobs, _| messages::measure(&scope, &messages::NODES, jobs))?;
-        write(&out.join(messages::FILE), &sent.csv())?;
+        let message_counts = with_bar(arguments.jobs(), |jobs, _| messages::measure(&scope, &messages::NODES, jobs))?;
+        write_file(&out.join(messages::FILE), &message_counts.csv())?;
     }
-    write_pages(out, &programs, &arguments.command(&scope), &scope.registry)?;
-    write(&out.join(GALLERY_TABLE), &gallery.csv())?;
-    write(&out.join(GALLERY_PAGE), &counterexamples::markdown(&gallery, &scope.registry))?;
+    write_pages(out, &csv_table, &arguments.command(&scope), &scope.registry)?;
+    write_file(&out.join(GALLERY_TABLE), &gallery.csv())?;
+    write_file(&out.join(GALLERY_PAGE), &counterexamples::markdown(&gallery, &scope.registry))?;
     if !arguments.quick {
         write_lessons(out, registry)?;
     }
     write_index(out)?;
-    tell(&aggregates, out);
+    print_summary(&aggregates, out);
     Ok(0)
 }
 
-fn measure_messages(arguments: &Arguments, registry: &Registry) -> Result<u8, Failure> {
-    let out = arguments.out();
-    let made_by = check::text(out, "matrix.md")?;
-    let scope = arguments.in_scope_of(&made_by)?.scope(registry)?;
-    let sent = with_bar(arguments.jobs(), |jobs, _| messages::measure(&scope, &messages::NODES, jobs))?;
-    write(&out.join(messages::FILE), &sent.csv())?;
-    let command = describe::command_in(&made_by).unwrap_or("netsplit matrix");
-    write_pages(out, &check::table(out, "matrix.csv")?, command, &scope.registry)?;
-    say(sent.plain().trim_end());
+fn measure_messages(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
+    let out = arguments.out_dir();
+    let markdown = check::read_text(out, "matrix.md")?;
+    let scope = arguments.with_saved_scope(&markdown)?.scope(registry)?;
+    let message_counts = with_bar(arguments.jobs(), |jobs, _| messages::measure(&scope, &messages::NODES, jobs))?;
+    write_file(&out.join(messages::FILE), &message_counts.csv())?;
+    let command = describe::parse_command(&markdown).unwrap_or("netsplit matrix");
+    write_pages(out, &check::read_table(out, "matrix.csv")?, command, &scope.registry)?;
+    print_info(message_counts.to_plain_text().trim_end());
     Ok(0)
 }
 
 /// What larger clusters send, if it was measured.
-fn sent(out: &Path) -> Result<Table, Failure> {
-    if out.join(messages::FILE).is_file() { check::table(out, messages::FILE) } else { Ok(Table::default()) }
+fn read_message_counts(out: &Path) -> Result<Table, CliError> {
+    if out.join(messages::FILE).is_file() { check::read_table(out, messages::FILE) } else { Ok(Table::default()) }
 }
 
 /// The comparison for people, as its table for programs has it.
-fn write_pages(out: &Path, programs: &Table, command: &str, registry: &Registry) -> Result<(), Failure> {
-    let aggregates = stored::aggregates(programs);
-    write(&out.join("matrix.md"), &describe::markdown(&aggregates, command, registry))?;
-    let servers = servers::stored(out)?;
+fn write_pages(out: &Path, csv_table: &Table, command: &str, registry: &Registry) -> Result<(), CliError> {
+    let aggregates = stored::parse_aggregates(csv_table);
+    write_file(&out.join("matrix.md"), &describe::markdown(&aggregates, command, registry))?;
+    let servers = servers::read_saved_table(out)?;
     if !servers.rows.is_empty() {
-        write(&out.join(of_servers::PAGE), &of_servers::markdown(&servers))?;
+        write_file(&out.join(of_servers::PAGE_FILE), &of_servers::markdown(&servers))?;
     }
-    write(&out.join("matrix.html"), &html(out, &aggregates, command, registry)?)
+    write_file(&out.join("matrix.html"), &render_html(out, &aggregates, command, registry)?)
 }
 
 /// The page of the comparison, with what else its folder has.
-fn html(out: &Path, aggregates: &[Aggregate], command: &str, registry: &Registry) -> Result<String, Failure> {
-    let has_analyses = out.join(page::ANALYSES).is_file();
-    Ok(page::html_beside(aggregates, &sent(out)?, &servers::stored(out)?, has_analyses, command, registry))
+fn render_html(out: &Path, aggregates: &[Aggregate], command: &str, registry: &Registry) -> Result<String, CliError> {
+    let has_analyses = out.join(page::ANALYSES_PATH).is_file();
+    Ok(page::html_with_servers(
+        aggregates,
+        &read_message_counts(out)?,
+        &servers::read_saved_table(out)?,
+        has_analyses,
+        command,
+        registry,
+    ))
 }
 
 /// The lessons that the index leads to, in a folder that has nothing else then.
-fn write_lessons(out: &Path, registry: &Registry) -> Result<(), Failure> {
-    let files = lessons::files(registry).map_err(Failure::harness)?;
-    let folder = out.join(lessons::FOLDER);
-    if folder.exists() {
-        std::fs::remove_dir_all(&folder).map_err(|error| unwritten(&folder, &error))?;
+fn write_lessons(out: &Path, registry: &Registry) -> Result<(), CliError> {
+    let files = lessons::generate_files(registry).map_err(CliError::internal)?;
+    let dir = out.join(lessons::LESSONS_DIR);
+    if dir.exists() {
+        std::fs::remove_dir_all(&dir).map_err(|error| write_error(&dir, &error))?;
     }
-    make_folder(&folder.join(lessons::RUNS))?;
-    files.iter().try_for_each(|(name, text)| write(&folder.join(name), text))
+    create_output_dir(&dir.join(lessons::RUNS_DIR))?;
+    files.iter().try_for_each(|(name, text)| write_file(&dir.join(name), text))
 }
 
-fn write_index(out: &Path) -> Result<(), Failure> {
-    index::write(out, &[counterexamples::FOLDER]).map_err(|error| unwritten(&out.join(index::FILE), &error))
+fn write_index(out: &Path) -> Result<(), CliError> {
+    index::write(out, &[counterexamples::GALLERY_DIR]).map_err(|error| write_error(&out.join(index::FILE), &error))
 }
 
-fn tell(aggregates: &[Aggregate], out: &Path) {
-    super::planted_bugs::tell_rows("matrix", &describe::programs(aggregates));
-    describe::terminal(aggregates).plain().lines().for_each(say);
-    say("");
+fn print_summary(aggregates: &[Aggregate], out: &Path) {
+    super::planted_bugs::emit_json_rows("matrix", &describe::data_table(aggregates));
+    describe::terminal_table(aggregates).to_plain_text().lines().for_each(print_info);
+    print_info("");
     if aggregates.iter().any(|aggregate| aggregate.claim.is_none()) {
-        say("Parentheses mark faults that the system does not claim to tolerate.");
+        print_info("Parentheses mark faults that the system does not claim to tolerate.");
     }
-    let broken = aggregates.iter().filter(|aggregate| aggregate.is_broken()).count();
-    say(&format!("Rows with a violated guarantee: {broken} of {}", aggregates.len()));
-    for known in literature::compared(&describe::programs(aggregates)).iter().filter(|known| !known.is_met()) {
-        say(&format!("Differs from published results: {}", known.describe()));
+    let violated_count = aggregates.iter().filter(|aggregate| aggregate.violates_claim()).count();
+    print_info(&format!("Rows with a violated guarantee: {violated_count} of {}", aggregates.len()));
+    for published_result in literature::check_expectations(&describe::data_table(aggregates))
+        .iter()
+        .filter(|published_result| !published_result.is_met())
+    {
+        print_info(&format!("Differs from published results: {}", published_result.describe()));
     }
-    say(&format!("Charts  {}", out.join("matrix.html").display()));
-    say(&format!("Tables  {}, {}", out.join("matrix.md").display(), out.join("matrix.csv").display()));
+    print_info(&format!("Charts  {}", out.join("matrix.html").display()));
+    print_info(&format!("Tables  {}, {}", out.join("matrix.md").display(), out.join("matrix.csv").display()));
 }

@@ -2,9 +2,9 @@
 
 use std::path::PathBuf;
 
-use super::campaign::kept;
 use super::campaign::outputs::{self, Outputs};
-use super::{Failure, cores, interrupt};
+use super::campaign::regression_tests;
+use super::{CliError, cpu_count, interrupt};
 use netsplit_campaign::jobs::Jobs;
 use netsplit_campaign::merge;
 
@@ -41,22 +41,22 @@ pub(super) struct Arguments {
     telling: Outputs,
 }
 
-pub(super) fn merge(arguments: &Arguments) -> Result<u8, Failure> {
+pub(super) fn merge(arguments: &Arguments) -> Result<u8, CliError> {
     let out = &arguments.out;
-    let since = arguments.telling.since()?;
-    interrupt::listen("stopping and saving partial results");
+    let since = arguments.telling.resolve_baseline()?;
+    interrupt::install_handlers("stopping and saving partial results");
     let jobs = Jobs {
-        at_a_time: arguments.jobs.map_or_else(cores, usize::from),
-        stop: &interrupt::came,
+        at_a_time: arguments.jobs.map_or_else(cpu_count, usize::from),
+        stop: &interrupt::stop_requested,
         progress: &|_, _| (),
     };
     let outcome = merge::merge(
         &arguments.shards,
         out,
-        kept::accepted(arguments.accepted.as_deref())?,
-        since.as_ref().map(|since| since.place.as_path()),
+        regression_tests::read_known_issues(arguments.accepted.as_deref())?,
+        since.as_ref().map(|since| since.dir.as_path()),
         &jobs,
-        &mut outputs::say_event,
+        &mut outputs::print_event,
     )?;
-    outputs::tell(&outcome, out, &arguments.telling)
+    outputs::report_outcome(&outcome, out, &arguments.telling)
 }

@@ -11,6 +11,7 @@ mod config;
 mod dependency;
 mod doctor;
 mod explain;
+mod fast_path;
 mod help;
 mod interrupt;
 mod ladder;
@@ -20,15 +21,14 @@ mod maelstrom;
 mod manifest;
 mod matrix;
 mod merge;
-mod named_run;
+mod netsplit_run;
 mod new;
 mod output;
-mod own_run;
-mod plain;
 mod plan;
 mod planted_bugs;
 mod replay;
 mod run;
+mod run_path;
 mod serve;
 mod shell;
 mod shrink;
@@ -47,16 +47,16 @@ use netsplit_checker::Evidence;
 
 use crate::browse;
 use crate::capsule;
-use crate::judge::{HARNESS_FAILED, worst};
+use crate::judge::{EXIT_HARNESS_FAILURE, worst_exit_code};
 use crate::notice;
 use crate::registry::Registry;
-use netsplit_campaign::NotRun;
-use netsplit_campaign::jobs::Halted;
+use netsplit_campaign::SweepError;
+use netsplit_campaign::jobs::JobsError;
 use netsplit_campaign::{CampaignError, worker};
-use output::{say, say_finding, warn};
+use output::{print_important, print_info, warn};
 
 /// Wrong use: arguments, or a file that does not parse.
-const WRONG_USE: u8 = 64;
+const EXIT_USAGE: u8 = 64;
 
 /// Deterministic chaos testing for distributed systems
 ///
@@ -105,7 +105,7 @@ enum Command {
     #[command(name = "check-determinism", alias = "meta")]
     CheckDeterminism(check_determinism::Arguments),
     /// Internal: perform one run for `check-determinism`
-    #[command(name = check_determinism::RECORD, hide = true)]
+    #[command(name = check_determinism::RECORD_COMMAND, hide = true)]
     Record,
     /// Run a system on real local sockets for manual testing
     ///
@@ -114,8 +114,8 @@ enum Command {
     /// Press Ctrl-C to stop the cluster.
     Serve(serve::Arguments),
     /// Internal: run a program until the parent process exits
-    #[command(name = serve::GUARD, hide = true)]
-    Guard(serve::Guarded),
+    #[command(name = serve::GUARD_COMMAND, hide = true)]
+    Guard(serve::GuardArguments),
     /// Run a batch of tests in parallel and write reports for CI
     Campaign(Box<campaign::Arguments>),
     /// Internal: perform runs for `campaign`
@@ -158,47 +158,47 @@ enum Command {
 
 /// Why a command did not come to a verdict.
 #[derive(Debug)]
-struct Failure {
+struct CliError {
     exit_code: u8,
     message: String,
 }
 
-impl Failure {
+impl CliError {
     /// It is one line, whatever names are in it.
-    fn wrong_use(message: impl std::fmt::Display) -> Failure {
-        Failure { exit_code: WRONG_USE, message: message.to_string().replace('\n', "\\n") }
+    fn usage(message: impl std::fmt::Display) -> CliError {
+        CliError { exit_code: EXIT_USAGE, message: message.to_string().replace('\n', "\\n") }
     }
 
-    fn harness(message: impl std::fmt::Display) -> Failure {
-        Failure { exit_code: HARNESS_FAILED, message: message.to_string() }
+    fn internal(message: impl std::fmt::Display) -> CliError {
+        CliError { exit_code: EXIT_HARNESS_FAILURE, message: message.to_string() }
     }
 }
 
-impl From<NotRun> for Failure {
-    fn from(error: NotRun) -> Failure {
+impl From<SweepError> for CliError {
+    fn from(error: SweepError) -> CliError {
         match error {
-            NotRun::Files(path, error) => unwritten(&path, &error),
-            other => Failure::harness(other),
+            SweepError::Files(path, error) => write_error(&path, &error),
+            other => CliError::internal(other),
         }
     }
 }
 
-impl From<Halted<NotRun>> for Failure {
-    fn from(halted: Halted<NotRun>) -> Failure {
+impl From<JobsError<SweepError>> for CliError {
+    fn from(halted: JobsError<SweepError>) -> CliError {
         match halted {
-            Halted::Stopped { done, all } => interrupt::early(done, all),
-            Halted::Failed(error) => error.into(),
+            JobsError::Stopped { done, all } => interrupt::nothing_written_error(done, all),
+            JobsError::Failed(error) => error.into(),
         }
     }
 }
 
-impl From<CampaignError> for Failure {
-    fn from(error: CampaignError) -> Failure {
+impl From<CampaignError> for CliError {
+    fn from(error: CampaignError) -> CliError {
         match error {
-            CampaignError::Unusable(message) => Failure::wrong_use(message),
-            CampaignError::Files(path, error) => unwritten(&path, &error),
-            CampaignError::Journal(error) => Failure::harness(error),
-            CampaignError::Stopped(message) => Failure { exit_code: interrupt::INTERRUPTED, message },
+            CampaignError::Unusable(message) => CliError::usage(message),
+            CampaignError::Files(path, error) => write_error(&path, &error),
+            CampaignError::Journal(error) => CliError::internal(error),
+            CampaignError::Stopped(message) => CliError { exit_code: interrupt::INTERRUPTED, message },
         }
     }
 }
@@ -213,29 +213,30 @@ pub fn main(registry: &Registry) -> ExitCode {
     }
     std::thread::scope(|scope| {
         let thread = std::thread::Builder::new().name("main".into()).stack_size(STACK_BYTES);
-        let running = thread.spawn_scoped(scope, || run_command(registry)).expect("the main thread should start");
-        running.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+        let handle = thread.spawn_scoped(scope, || run_command(registry)).expect("the main thread should start");
+        handle.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
     })
 }
 
 fn run_command(registry: &Registry) -> ExitCode {
     // `--seed -1` is a wrong number, and no unknown flag.
-    let command = help::with_groups(Arguments::command()).mut_subcommands(|one| one.allow_negative_numbers(true));
+    let command =
+        help::with_groups(Arguments::command()).mut_subcommands(|subcommand| subcommand.allow_negative_numbers(true));
     let parsed = command.clone().try_get_matches().and_then(|matches| Arguments::from_arg_matches(&matches));
     let arguments = match parsed {
         Ok(arguments) => arguments,
-        Err(error) => return usage::answer(&error, &command),
+        Err(error) => return usage::report_parse_error(&error, &command),
     };
-    arguments.output.set();
-    notice::listen(output::warn);
-    let ended = match arguments.command {
+    arguments.output.apply();
+    notice::set_listener(output::warn);
+    let result = match arguments.command {
         Command::Compare(arguments) => compare::compare(&arguments, registry),
         Command::Run(arguments) => run::run(&arguments, registry),
         Command::Maelstrom(arguments) => maelstrom::maelstrom(&arguments, registry),
         Command::Plan(arguments) => plan::plan(&arguments, registry),
         Command::Replay(arguments) => replay::replay(&arguments, registry),
         Command::Shrink(arguments) => shrink::shrink(&arguments, registry),
-        Command::CheckDeterminism(arguments) => check_determinism::meta(&arguments, registry),
+        Command::CheckDeterminism(arguments) => check_determinism::check_determinism(&arguments, registry),
         Command::Record => check_determinism::record(registry),
         Command::Serve(arguments) => serve::serve(&arguments, registry),
         Command::Guard(arguments) => serve::guard(&arguments),
@@ -244,7 +245,7 @@ fn run_command(registry: &Registry) -> ExitCode {
         Command::Merge(arguments) => merge::merge(&arguments),
         Command::Bisect(arguments) => bisect::bisect(&arguments, registry),
         Command::Matrix(arguments) => matrix::matrix(&arguments, registry),
-        Command::PlantedBugs(arguments) => planted_bugs::zoo(&arguments, registry),
+        Command::PlantedBugs(arguments) => planted_bugs::planted_bugs(&arguments, registry),
         Command::View(arguments) => view::view(&arguments),
         Command::Explain(arguments) => explain::explain(&arguments, registry),
         Command::Check(arguments) => check::check(&arguments),
@@ -256,7 +257,7 @@ fn run_command(registry: &Registry) -> ExitCode {
         Command::Schema => shell::schema(),
         Command::Man => shell::man(),
     };
-    match ended.and_then(output::heard) {
+    match result.and_then(output::check_stdout) {
         Ok(exit_code) => ExitCode::from(exit_code),
         Err(failure) => {
             warn(&failure.message);
@@ -266,47 +267,50 @@ fn run_command(registry: &Registry) -> ExitCode {
 }
 
 /// So many steps of a contradiction are printed.
-const MOST_STEPS: usize = 20;
+const MAX_EVIDENCE_STEPS: usize = 20;
 
 /// A contradiction, for a person at a terminal.
-fn tell_evidence(evidence: &Evidence) {
-    let about = if evidence.key.is_empty() { String::new() } else { format!(" on {}", evidence.key) };
-    output::say_indented(&format!("  {}{about}: {}", evidence.anomaly, evidence.summary));
-    tell_steps(evidence);
+fn print_evidence(evidence: &Evidence) {
+    let key_suffix = if evidence.key.is_empty() { String::new() } else { format!(" on {}", evidence.key) };
+    output::print_indented(&format!("  {}{key_suffix}: {}", evidence.anomaly, evidence.summary));
+    print_steps(evidence);
     if !evidence.legal.is_empty() {
-        output::say_indented(&format!("    allowed results: {}", evidence.legal.join(", ")));
+        output::print_indented(&format!("    allowed results: {}", evidence.legal.join(", ")));
     }
 }
 
 /// Prints the first steps of the evidence.
-fn tell_steps(evidence: &Evidence) {
-    for step in evidence.steps.iter().take(MOST_STEPS) {
-        output::say_indented(&format!("    - {step}"));
+fn print_steps(evidence: &Evidence) {
+    for step in evidence.steps.iter().take(MAX_EVIDENCE_STEPS) {
+        output::print_indented(&format!("    - {step}"));
     }
-    if evidence.steps.len() > MOST_STEPS {
-        output::say_indented(&format!("    - and {} more (see the report)", evidence.steps.len() - MOST_STEPS));
+    if evidence.steps.len() > MAX_EVIDENCE_STEPS {
+        output::print_indented(&format!(
+            "    - and {} more (see the report)",
+            evidence.steps.len() - MAX_EVIDENCE_STEPS
+        ));
     }
 }
 
 /// How many runs at a time unless a person says otherwise.
-fn cores() -> usize {
+fn cpu_count() -> usize {
     std::thread::available_parallelism().map_or(1, usize::from)
 }
 
-fn make_folder(out: &Path) -> Result<(), Failure> {
-    capsule::make_folder(out).map_err(Failure::wrong_use)
+fn create_output_dir(out: &Path) -> Result<(), CliError> {
+    capsule::create_output_dir(out).map_err(CliError::usage)
 }
 
-/// Writes the index of the runs in `folder` beside them.
-fn index(folder: &Path) -> Result<(), Failure> {
-    browse::index::update(folder).map_err(|error| unwritten(&folder.join(browse::index::FILE), &error))
+/// Writes the index of the runs in `dir` beside them.
+fn update_index(dir: &Path) -> Result<(), CliError> {
+    browse::index::update(dir).map_err(|error| write_error(&dir.join(browse::index::FILE), &error))
 }
 
 /// The files of a run could not be written.
-fn unwritten(folder: &Path, error: &std::io::Error) -> Failure {
-    Failure::harness(format!(
+fn write_error(dir: &Path, error: &std::io::Error) -> CliError {
+    CliError::internal(format!(
         "cannot write {}: {error}; free some disk space or choose another directory with --out",
-        folder.display()
+        dir.display()
     ))
 }
 
@@ -315,7 +319,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_definition_of_the_arguments_is_consistent() {
+    fn clap_definition_is_valid() {
         Arguments::command().debug_assert();
     }
 }

@@ -7,7 +7,7 @@ mod yaml;
 use std::path::{Path, PathBuf};
 
 use super::dependency::{Dependency, FLAG};
-use super::{Failure, say};
+use super::{CliError, print_info};
 
 /// Arguments of `new`.
 #[derive(clap::Args)]
@@ -28,16 +28,16 @@ pub(super) struct Arguments {
 }
 
 /// The name in the template, which the new crate's takes the place of.
-const NAME: &str = "own-system";
+const TEMPLATE_CRATE_NAME: &str = "own-system";
 
 /// What stands in the template's manifest for the crate `netsplit`.
-const SOURCE: &str = "path = \"..\"";
+const TEMPLATE_DEPENDENCY: &str = "path = \"..\"";
 
 /// The source of the crate `netsplit-testing` in the template's manifest.
 const TESTING_SOURCE: &str = "path = \"../testing\"";
 
 /// Names of the language and of crates that every crate knows.
-const TAKEN: &[&str] = &[
+const RESERVED_NAMES: &[&str] = &[
     "netsplit",
     "netsplit-testing",
     "test",
@@ -85,7 +85,7 @@ const TAKEN: &[&str] = &[
     "while",
 ];
 
-const FILES: [(&str, &str); 7] = [
+const TEMPLATE_FILES: [(&str, &str); 7] = [
     ("Cargo.toml", include_str!("../../template/manifest.toml")),
     ("clippy.toml", include_str!("../../template/clippy.toml")),
     ("src/lib.rs", include_str!("../../template/lib.rs")),
@@ -95,51 +95,51 @@ const FILES: [(&str, &str); 7] = [
     (".gitignore", "/target\n"),
 ];
 
-pub(super) fn new(arguments: &Arguments) -> Result<u8, Failure> {
+pub(super) fn new(arguments: &Arguments) -> Result<u8, CliError> {
     if let Some(file) = &arguments.compose {
         return compose::convert(file);
     }
     let name = arguments.name.as_ref().expect("clap requires a name or a compose file");
-    let is_name = name.starts_with(|c: char| c.is_ascii_lowercase())
+    let is_valid_name = name.starts_with(|c: char| c.is_ascii_lowercase())
         && name.bytes().all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit() || b"-_".contains(&byte));
-    if TAKEN.contains(&name.as_str()) {
-        return Err(Failure::wrong_use(format!("`{name}` is a reserved name in Rust; choose another name")));
+    if RESERVED_NAMES.contains(&name.as_str()) {
+        return Err(CliError::usage(format!("`{name}` is a reserved name in Rust; choose another name")));
     }
-    if !is_name || name.len() > 64 {
-        return Err(Failure::wrong_use(format!(
+    if !is_valid_name || name.len() > 64 {
+        return Err(CliError::usage(format!(
             "`{}` is not a valid crate name; use lowercase letters, digits and hyphens",
             name.escape_debug()
         )));
     }
     let netsplit = match &arguments.netsplit {
-        Some(named) => Dependency::named(named),
-        None => Dependency::found(),
+        Some(source) => Dependency::parse(source),
+        None => Dependency::detect(),
     }
-    .map_err(Failure::wrong_use)?;
-    let folder = Path::new(name);
-    if folder.exists() {
-        return Err(Failure::wrong_use(format!("{name} already exists; choose another name or another directory")));
+    .map_err(CliError::usage)?;
+    let dir = Path::new(name);
+    if dir.exists() {
+        return Err(CliError::usage(format!("{name} already exists; choose another name or another directory")));
     }
-    for (path, text) in FILES {
-        write(&folder.join(path), &of(text, name, &netsplit))?;
+    for (path, text) in TEMPLATE_FILES {
+        write(&dir.join(path), &render_template(text, name, &netsplit))?;
     }
-    say(&format!("created {name}: a replicated register with a deliberate bug, and a test that finds the bug"));
-    say(&format!("uses    netsplit from {netsplit}"));
-    say(&format!("test    cd {name} && cargo test -- --nocapture"));
-    say(&format!("explore cd {name} && cargo run --features cli --example netsplit -- run --seed 0..20"));
+    print_info(&format!("created {name}: a replicated register with a deliberate bug, and a test that finds the bug"));
+    print_info(&format!("uses    netsplit from {netsplit}"));
+    print_info(&format!("test    cd {name} && cargo test -- --nocapture"));
+    print_info(&format!("explore cd {name} && cargo run --features cli --example netsplit -- run --seed 0..20"));
     Ok(0)
 }
 
-fn of(text: &str, name: &str, netsplit: &Dependency) -> String {
-    text.replace(SOURCE, &netsplit.in_manifest())
-        .replace(TESTING_SOURCE, &netsplit.testing_crate().in_manifest())
-        .replace(NAME, name)
-        .replace(&NAME.replace('-', "_"), &name.replace('-', "_"))
+fn render_template(text: &str, name: &str, netsplit: &Dependency) -> String {
+    text.replace(TEMPLATE_DEPENDENCY, &netsplit.to_manifest_value())
+        .replace(TESTING_SOURCE, &netsplit.testing_crate().to_manifest_value())
+        .replace(TEMPLATE_CRATE_NAME, name)
+        .replace(&TEMPLATE_CRATE_NAME.replace('-', "_"), &name.replace('-', "_"))
 }
 
-fn write(path: &Path, text: &str) -> Result<(), Failure> {
-    let folder = path.parent().expect("the path has a parent directory");
-    std::fs::create_dir_all(folder)
+fn write(path: &Path, text: &str) -> Result<(), CliError> {
+    let dir = path.parent().expect("the path has a parent directory");
+    std::fs::create_dir_all(dir)
         .and_then(|()| std::fs::write(path, text))
-        .map_err(|error| Failure::harness(format!("cannot write {}: {error}", path.display())))
+        .map_err(|error| CliError::internal(format!("cannot write {}: {error}", path.display())))
 }

@@ -13,13 +13,13 @@ use netsplit_checker::escape;
 use serde::Serialize;
 use textwrap::{Options, WordSplitter, wrap};
 
-use super::Failure;
+use super::CliError;
 use crate::judge::Overall;
-use crate::report::colour;
-use crate::untrusted::{escaped, readable};
+use crate::report::verdict_style;
+use crate::untrusted::{escape_for_terminal, truncate_and_escape};
 
 /// The columns of a line where no terminal says how many there are.
-pub(super) const USUAL_COLUMNS: usize = 80;
+pub(super) const DEFAULT_COLUMNS: usize = 80;
 
 /// What `--format` takes: lines for people, or one JSON document a line.
 pub(super) const FORMATS: [&str; 2] = ["human", "json"];
@@ -41,74 +41,74 @@ pub(super) struct Arguments {
 }
 
 #[derive(Clone, Copy, Debug, Default)]
-struct Output {
+struct OutputMode {
     json: bool,
     quiet: bool,
     verbose: bool,
 }
 
-static VOICE: OnceLock<Output> = OnceLock::new();
+static OUTPUT_MODE: OnceLock<OutputMode> = OnceLock::new();
 
 impl Arguments {
     /// From here on it is printed like this.
-    pub(super) fn set(&self) {
+    pub(super) fn apply(&self) {
         let json = self.format == FORMATS[1];
-        VOICE.get_or_init(|| Output { json, quiet: self.quiet, verbose: self.verbose });
+        OUTPUT_MODE.get_or_init(|| OutputMode { json, quiet: self.quiet, verbose: self.verbose });
     }
 }
 
-fn output() -> Output {
-    VOICE.get().copied().unwrap_or_default()
+fn output_mode() -> OutputMode {
+    OUTPUT_MODE.get().copied().unwrap_or_default()
 }
 
 /// The columns of the terminal that a person looks at; `None` where the text goes elsewhere.
-pub(super) fn columns() -> Option<usize> {
+pub(super) fn terminal_width() -> Option<usize> {
     let terminal = Term::stdout();
     terminal.size_checked().filter(|_| terminal.is_term()).map(|(_, columns)| columns.into())
 }
 
 /// Whether findings are printed in full.
 pub(super) fn is_verbose() -> bool {
-    output().verbose
+    output_mode().verbose
 }
 
 /// Whether a program listens.
 pub(super) fn is_json() -> bool {
-    output().json
+    output_mode().json
 }
 
 /// A line for a person who wants to hear everything.
-pub(super) fn say(line: &str) {
-    if !output().quiet {
-        say_finding(line);
+pub(super) fn print_info(line: &str) {
+    if !output_mode().quiet {
+        print_important(line);
     }
 }
 
 /// A line for a person, even one who wants to hear of findings only. What it quotes may be untrusted.
-pub(super) fn say_finding(line: &str) {
+pub(super) fn print_important(line: &str) {
     if !is_json() {
-        print(&shown(line));
+        print(&sanitize(line));
     }
 }
 
 /// What may be untrusted, as a person gets to see it.
-fn shown(line: &str) -> String {
-    if is_verbose() { escaped(line) } else { readable(line) }
+fn sanitize(line: &str) -> String {
+    if is_verbose() { escape_for_terminal(line) } else { truncate_and_escape(line) }
 }
 
 /// A line of a run for a person: its verdict stands out where colours are wanted.
-pub(super) fn say_verdict(line: &str, overall: Overall) {
-    if is_json() || output().quiet && overall == Overall::Valid {
+pub(super) fn print_verdict_line(line: &str, overall: Overall) {
+    if is_json() || output_mode().quiet && overall == Overall::Valid {
         return;
     }
-    let text = fitted(&shown(line), columns(), VERDICT_INDENT);
-    print(&text.replacen(overall.label(), &coloured(&colour(overall), overall.label()), 1));
+    let text = wrap_to_width(&sanitize(line), terminal_width(), VERDICT_INDENT);
+    print(&text.replacen(overall.label(), &colorize(&verdict_style(overall), overall.label()), 1));
 }
 
 /// A line of a finding, which goes on further to the right where a terminal is too narrow for it.
-pub(super) fn say_indented(line: &str) {
+pub(super) fn print_indented(line: &str) {
     if !is_json() {
-        print(&fitted(&shown(line).replace('\n', "\\n"), columns(), EVIDENCE_INDENT));
+        print(&wrap_to_width(&sanitize(line).replace('\n', "\\n"), terminal_width(), EVIDENCE_INDENT));
     }
 }
 
@@ -116,7 +116,7 @@ const VERDICT_INDENT: &str = "            ";
 const EVIDENCE_INDENT: &str = "      ";
 
 /// The text broken between words to the columns of a terminal. Scripts get whole lines, so that they can search them.
-fn fitted(text: &str, columns: Option<usize>, indent: &str) -> String {
+fn wrap_to_width(text: &str, columns: Option<usize>, indent: &str) -> String {
     let Some(columns) = columns else { return text.to_owned() };
     let options = Options::new(columns).subsequent_indent(indent).word_splitter(WordSplitter::NoHyphenation);
     let options = options.break_words(false);
@@ -124,23 +124,23 @@ fn fitted(text: &str, columns: Option<usize>, indent: &str) -> String {
 }
 
 /// A line that begins with its name, and goes on below the text after it: `why       Crash n1, …`.
-pub(super) fn say_named(name: &str, text: &str) {
+pub(super) fn print_labeled(name: &str, text: &str) {
     if is_json() {
         return;
     }
-    let options = Options::new(columns().unwrap_or(USUAL_COLUMNS))
+    let options = Options::new(terminal_width().unwrap_or(DEFAULT_COLUMNS))
         .subsequent_indent("          ")
         .word_splitter(WordSplitter::NoHyphenation);
-    for (at, line) in wrap(&readable(&format!("{name:<9} {text}")), options).iter().enumerate() {
-        let name = if at == 0 { name } else { "" };
-        print(&line.replacen(name, &coloured(&Style::new().bold(), name), 1));
+    for (index, line) in wrap(&truncate_and_escape(&format!("{name:<9} {text}")), options).iter().enumerate() {
+        let name = if index == 0 { name } else { "" };
+        print(&line.replacen(name, &colorize(&Style::new().bold(), name), 1));
     }
 }
 
 /// Colours are for a person at a terminal who does not mind them (<https://no-color.org>).
-fn coloured(style: &Style, text: &str) -> String {
-    let wanted = Term::stdout().is_term() && console::colors_enabled() && !text.is_empty();
-    if wanted { style.clone().force_styling(true).apply_to(text).to_string() } else { text.to_owned() }
+fn colorize(style: &Style, text: &str) -> String {
+    let use_color = Term::stdout().is_term() && console::colors_enabled() && !text.is_empty();
+    if use_color { style.clone().force_styling(true).apply_to(text).to_string() } else { text.to_owned() }
 }
 
 /// Prints text in every output mode. The caller escapes control characters before it adds colors.
@@ -158,44 +158,44 @@ pub(super) fn print_json(document: &str) {
 /// Prints one of netsplit's own GitHub Actions commands. The text inside the command may be untrusted.
 pub(super) fn print_workflow_command(command: &str) {
     if !is_json() {
-        write_line(&format!("::{}", shown(command.trim_start_matches(':'))));
+        write_line(&format!("::{}", sanitize(command.trim_start_matches(':'))));
     }
 }
 
 fn write_line(line: &str) {
     match writeln!(std::io::stdout().lock(), "{line}") {
         // A reader that went away (`| head`) ends the output, not the command.
-        Err(error) if error.kind() != ErrorKind::BrokenPipe => drop(UNHEARD.set(error.to_string())),
+        Err(error) if error.kind() != ErrorKind::BrokenPipe => drop(STDOUT_ERROR.set(error.to_string())),
         _ => {}
     }
 }
 
 /// Why something was not printed, if the reader was there.
-static UNHEARD: OnceLock<String> = OnceLock::new();
+static STDOUT_ERROR: OnceLock<String> = OnceLock::new();
 
 /// The exit code, unless what was printed did not arrive.
-pub(super) fn heard(exit_code: u8) -> Result<u8, Failure> {
-    match UNHEARD.get() {
+pub(super) fn check_stdout(exit_code: u8) -> Result<u8, CliError> {
+    match STDOUT_ERROR.get() {
         None => Ok(exit_code),
-        Some(why) => Err(Failure::harness(format!("cannot write to standard output: {why}"))),
+        Some(error) => Err(CliError::internal(format!("cannot write to standard output: {error}"))),
     }
 }
 
 /// A line about what went wrong, for whoever listens.
 pub(super) fn warn(line: &str) {
     // Nobody is left to be told that nobody listens.
-    let _closed = writeln!(std::io::stderr().lock(), "netsplit: {}", readable(line));
+    let _write_result = writeln!(std::io::stderr().lock(), "netsplit: {}", truncate_and_escape(line));
 }
 
 /// Prints a progress line to standard error, so that standard output holds only results.
 pub(super) fn progress(line: &str) {
-    if !output().quiet && !is_json() {
-        let _closed = writeln!(std::io::stderr().lock(), "{}", readable(line));
+    if !output_mode().quiet && !is_json() {
+        let _write_result = writeln!(std::io::stderr().lock(), "{}", truncate_and_escape(line));
     }
 }
 
 /// A document for a program.
-pub(super) fn tell(kind: &str, body: &impl Serialize) {
+pub(super) fn emit_json(kind: &str, body: &impl Serialize) {
     #[derive(Serialize)]
     struct Document<'a, T> {
         kind: &'a str,
@@ -212,9 +212,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn lines_fit_a_terminal_and_stay_whole_for_scripts() {
+    fn wraps_lines_only_on_a_terminal() {
         let text = "seed 0  valid  20 operations, 3 faults\n    stale-read of k1";
-        assert_eq!(fitted(text, Some(30), "    "), "seed 0  valid  20 operations,\n    3 faults\n    stale-read of k1");
-        assert_eq!(fitted(text, None, "    "), text);
+        assert_eq!(
+            wrap_to_width(text, Some(30), "    "),
+            "seed 0  valid  20 operations,\n    3 faults\n    stale-read of k1"
+        );
+        assert_eq!(wrap_to_width(text, None, "    "), text);
     }
 }

@@ -1,13 +1,13 @@
 //! `netsplit plan`: shows what a run would do.
 
-use super::Failure;
+use super::CliError;
 use super::config::PlanArguments;
 use super::output::{is_json, print, print_json};
 use crate::plan::case::Case;
-use crate::plan::schedule::{self, ByHand};
+use crate::plan::schedule::{self, ScheduleFile};
 use crate::registry::Registry;
 use crate::report::count;
-use crate::untrusted::escaped;
+use crate::untrusted::escape_for_terminal;
 
 /// Arguments of `plan`.
 #[derive(clap::Args)]
@@ -27,23 +27,23 @@ pub(super) struct Arguments {
 }
 
 /// Without `--json` what is printed is a schedule file: the faults, for `netsplit run --schedule`.
-pub(super) fn plan(arguments: &Arguments, registry: &Registry) -> Result<u8, Failure> {
+pub(super) fn plan(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     let source = arguments.plan.source(registry)?;
-    let case = source.case(arguments.seed).map_err(Failure::wrong_use)?;
+    let case = source.case(arguments.seed).map_err(CliError::usage)?;
     if is_json() {
         print_json(&serde_json::to_string(&case.plan).expect("plans serialize to JSON"));
     } else if arguments.json {
         print_json(&serde_json::to_string_pretty(&case.plan).expect("plans serialize to JSON"));
     } else {
-        print(&escaped(&heading(&case, &source.by_hand(&case))));
-        let by_hand = ByHand { schedule: case.schedule.clone(), syncs_ms: case.syncs_ms.clone() };
-        print(schedule::write(&by_hand).trim_end());
+        print(&escape_for_terminal(&schedule_header(&case, &source.schedule_command(&case))));
+        let manual_schedule = ScheduleFile { schedule: case.schedule.clone(), syncs_ms: case.syncs_ms.clone() };
+        print(schedule::write(&manual_schedule).trim_end());
     }
     Ok(0)
 }
 
 /// What a schedule does not hold, as comments.
-fn heading(case: &Case, command: &str) -> String {
+fn schedule_header(case: &Case, command: &str) -> String {
     let operations: usize = case.scripts.iter().map(Vec::len).sum();
     let length = humantime::format_duration(std::time::Duration::from_millis(case.length_ms));
     format!(

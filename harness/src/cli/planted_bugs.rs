@@ -8,14 +8,14 @@ use std::path::{Path, PathBuf};
 use indicatif::ProgressBar;
 
 use super::bar::with_bar;
-use super::output::{self, say};
-use super::{Failure, cores, interrupt, make_folder, unwritten};
+use super::output::{self, print_info};
+use super::{CliError, cpu_count, create_output_dir, interrupt, write_error};
 use crate::registry::Registry;
-use netsplit_campaign::NotRun;
-use netsplit_campaign::jobs::{Halted, Jobs};
+use netsplit_campaign::SweepError;
+use netsplit_campaign::jobs::{Jobs, JobsError};
 use netsplit_compare::planted_bugs::bugs::{BUGS, Bug};
 use netsplit_compare::planted_bugs::describe;
-use netsplit_compare::planted_bugs::{self, Runs};
+use netsplit_compare::planted_bugs::{self, SignaturesByCell};
 use netsplit_report::table::Table;
 
 const EXAMPLES: &str = "Examples:
@@ -43,7 +43,7 @@ Exit codes:
   130  interrupted";
 
 /// The table for other programs, in the folder that is named.
-const TABLE: &str = "zoo.csv";
+const CSV_FILE: &str = "zoo.csv";
 
 /// Arguments of `planted-bugs`.
 #[derive(clap::Args)]
@@ -75,103 +75,118 @@ impl Arguments {
         self.seeds.unwrap_or(if self.quick { 12 } else { 500 })
     }
 
-    fn out(&self) -> &Path {
+    fn out_dir(&self) -> &Path {
         self.out.as_deref().unwrap_or(Path::new(if self.quick { "results/quick" } else { "results" }))
     }
 
     fn jobs(&self) -> usize {
-        self.jobs.map_or_else(cores, usize::from)
+        self.jobs.map_or_else(cpu_count, usize::from)
     }
 }
 
 /// One bug after another, and its row is written as soon as it is known: the whole takes an hour or more, and an interrupt leaves
 /// what is done.
-pub(super) fn zoo(arguments: &Arguments, registry: &Registry) -> Result<u8, Failure> {
-    let wanted = wanted(&arguments.bugs)?;
-    interrupt::listen("stopping after the current runs; completed rows are saved");
+pub(super) fn planted_bugs(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
+    let selected_bugs = select_bugs(&arguments.bugs)?;
+    interrupt::install_handlers("stopping after the current runs; completed rows are saved");
     if arguments.check {
         return check::check(arguments, registry);
     }
-    make_folder(arguments.out())?;
-    let (present, absent): (Vec<Bug>, Vec<Bug>) = wanted.into_iter().partition(|bug| bug.known(registry).is_ok());
-    let skipped: Vec<String> = absent.iter().filter_map(|bug| reason(bug, registry)).collect();
-    let older = std::fs::read_to_string(arguments.out().join(TABLE)).ok().and_then(|text| Table::from_csv(&text).ok());
-    let older = older.unwrap_or_else(describe::empty);
-    let (mut runs, mut made) = (Runs::new(), describe::empty());
+    create_output_dir(arguments.out_dir())?;
+    let (available_bugs, unavailable_bugs): (Vec<Bug>, Vec<Bug>) =
+        selected_bugs.into_iter().partition(|bug| bug.check_registered(registry).is_ok());
+    let skipped: Vec<String> = unavailable_bugs.iter().filter_map(|bug| skip_reason(bug, registry)).collect();
+    let saved_table =
+        std::fs::read_to_string(arguments.out_dir().join(CSV_FILE)).ok().and_then(|text| Table::from_csv(&text).ok());
+    let saved_table = saved_table.unwrap_or_else(describe::empty_table);
+    let (mut runs, mut new_rows) = (SignaturesByCell::new(), describe::empty_table());
     with_bar(arguments.jobs(), |jobs, bar| {
-        for bug in &present {
-            let row = look_for(bug, &mut runs, arguments, registry, jobs, bar);
-            made.rows.push(row.map_err(|halted| early(halted, made.rows.len(), present.len(), arguments.out()))?);
-            let table = describe::renewed(&older, &made);
-            write(&arguments.out().join(TABLE), &table.csv())?;
-            write(&arguments.out().join("zoo.md"), &describe::markdown(&table, &skipped))?;
+        for bug in &available_bugs {
+            let row = test_bug(bug, &mut runs, arguments, registry, jobs, bar);
+            new_rows.rows.push(row.map_err(|halted| {
+                halt_error(halted, new_rows.rows.len(), available_bugs.len(), arguments.out_dir())
+            })?);
+            let table = describe::merge_tables(&saved_table, &new_rows);
+            write_file(&arguments.out_dir().join(CSV_FILE), &table.csv())?;
+            write_file(&arguments.out_dir().join("zoo.md"), &describe::markdown(&table, &skipped))?;
         }
-        Ok::<_, Failure>(())
+        Ok::<_, CliError>(())
     })?;
-    tell(&made, &skipped, arguments.out());
-    Ok(u8::from(made.rows.is_empty() || made.rows().any(|row| row.text("right") != "true")))
+    print_summary(&new_rows, &skipped, arguments.out_dir());
+    Ok(u8::from(new_rows.rows.is_empty() || new_rows.rows().any(|row| row.text("right") != "true")))
 }
 
 /// The bugs of these names; all, if none is named.
-fn wanted(names: &[String]) -> Result<Vec<Bug>, Failure> {
+fn select_bugs(names: &[String]) -> Result<Vec<Bug>, CliError> {
     let unknown = names.iter().find(|name| !BUGS.iter().any(|bug| bug.system == name.as_str()));
     if let Some(name) = unknown {
-        let all: Vec<&str> = BUGS.iter().map(|bug| bug.system).collect();
+        let known_names: Vec<&str> = BUGS.iter().map(|bug| bug.system).collect();
         let name = name.escape_debug();
-        return Err(Failure::wrong_use(format!("unknown buggy variant `{name}`; expected one of: {}", all.join(", "))));
+        return Err(CliError::usage(format!(
+            "unknown buggy variant `{name}`; expected one of: {}",
+            known_names.join(", ")
+        )));
     }
-    let is_wanted = |bug: &&Bug| names.is_empty() || names.iter().any(|name| name == bug.system);
-    Ok(BUGS.iter().filter(is_wanted).copied().collect())
+    let is_selected = |bug: &&Bug| names.is_empty() || names.iter().any(|name| name == bug.system);
+    Ok(BUGS.iter().filter(is_selected).copied().collect())
 }
 
-fn reason(bug: &Bug, registry: &Registry) -> Option<String> {
-    bug.known(registry).err().map(|unknown| format!("{}: {}", bug.system, unknown.what()))
+fn skip_reason(bug: &Bug, registry: &Registry) -> Option<String> {
+    bug.check_registered(registry).err().map(|unknown| format!("{}: {}", bug.system, unknown.short_message()))
 }
 
 /// The row of a bug, which is printed as soon as it is known.
-fn look_for(
+fn test_bug(
     bug: &Bug,
-    runs: &mut Runs,
+    runs: &mut SignaturesByCell,
     arguments: &Arguments,
     registry: &Registry,
     jobs: &Jobs<'_>,
     bar: &ProgressBar,
-) -> Result<Vec<String>, Halted<NotRun>> {
-    let bug_result = planted_bugs::look_for(*bug, arguments.seeds(), runs, registry, jobs)?;
-    bar.suspend(|| say(&describe::line(&bug_result)));
-    let witness = if arguments.quick { None } else { planted_bugs::witness(&bug_result, registry, &interrupt::came)? };
+) -> Result<Vec<String>, JobsError<SweepError>> {
+    let bug_result = planted_bugs::test_bug(*bug, arguments.seeds(), runs, registry, jobs)?;
+    bar.suspend(|| print_info(&describe::progress_line(&bug_result)));
+    let counterexample = if arguments.quick {
+        None
+    } else {
+        planted_bugs::shrink_example(&bug_result, registry, &interrupt::stop_requested)?
+    };
     // a search that was stopped ends with a witness that is larger than it has to be
-    if interrupt::came() { Err(Halted::Stopped { done: 0, all: 1 }) } else { Ok(describe::row(&bug_result, witness)) }
+    if interrupt::stop_requested() {
+        Err(JobsError::Stopped { done: 0, all: 1 })
+    } else {
+        Ok(describe::row(&bug_result, counterexample))
+    }
 }
 
-fn early(halted: Halted<NotRun>, done: usize, all: usize, out: &Path) -> Failure {
-    let Halted::Stopped { .. } = halted else { return halted.into() };
-    let table = out.join(TABLE);
-    let message = format!("interrupted after {done} of {all} bugs; the completed rows are in {}", table.display());
-    Failure { exit_code: interrupt::INTERRUPTED, message }
+fn halt_error(halted: JobsError<SweepError>, done: usize, total: usize, out: &Path) -> CliError {
+    let JobsError::Stopped { .. } = halted else { return halted.into() };
+    let table = out.join(CSV_FILE);
+    let message = format!("interrupted after {done} of {total} bugs; the completed rows are in {}", table.display());
+    CliError { exit_code: interrupt::INTERRUPTED, message }
 }
 
-pub(super) fn write(path: &Path, text: &str) -> Result<(), Failure> {
-    std::fs::write(path, text).map_err(|error| unwritten(path, &error))
+pub(super) fn write_file(path: &Path, text: &str) -> Result<(), CliError> {
+    std::fs::write(path, text).map_err(|error| write_error(path, &error))
 }
 
 /// The rows of a table, for a program: the columns of its CSV by their names.
-pub(super) fn tell_rows(kind: &str, table: &Table) {
+pub(super) fn emit_json_rows(kind: &str, table: &Table) {
     for row in &table.rows {
-        output::tell(kind, &table.head.iter().zip(row).collect::<BTreeMap<_, _>>());
+        output::emit_json(kind, &table.head.iter().zip(row).collect::<BTreeMap<_, _>>());
     }
 }
 
-fn tell(made: &Table, skipped: &[String], out: &Path) {
-    tell_rows("zoo", made);
-    say("");
-    say(describe::people(made).plain().trim_end());
-    say("");
-    for line in describe::summary(made) {
-        say(&line);
+fn print_summary(new_rows: &Table, skipped: &[String], out: &Path) {
+    emit_json_rows("zoo", new_rows);
+    print_info("");
+    print_info(describe::display_table(new_rows).to_plain_text().trim_end());
+    print_info("");
+    for line in describe::summary(new_rows) {
+        print_info(&line);
     }
-    for one in skipped {
-        say(&format!("not run: {one}"));
+    for reason in skipped {
+        print_info(&format!("not run: {reason}"));
     }
-    say(&format!("table   {}", out.join("zoo.md").display()));
+    print_info(&format!("table   {}", out.join("zoo.md").display()));
 }

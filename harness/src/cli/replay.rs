@@ -3,12 +3,12 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use super::output::{self, say, warn};
-use super::{Failure, cores, named_run, tell_evidence};
+use super::output::{self, print_info, warn};
+use super::{CliError, cpu_count, print_evidence, run_path};
 use crate::capsule::digest;
 use crate::capsule::transcript::Difference;
-use crate::capsule::{self, BadCapsule, Capsule, capsule_of};
-use crate::cluster::{self, NO_REPLAY};
+use crate::capsule::{self, Capsule, CapsuleError, capsule_path};
+use crate::cluster::{self, NO_REPLAY_REASON};
 use crate::judge::Overall;
 use crate::pipeline::Trial;
 use crate::plan::case::Case;
@@ -16,7 +16,7 @@ use crate::plan::{Plan, RedisKind};
 use crate::recording::Recording;
 use crate::registry::Registry;
 use crate::simulate::{redis_server, require_engine};
-use netsplit_campaign::regressions::{self, Kept};
+use netsplit_campaign::regressions::{self, RegressionStatus};
 use serde_json::json;
 
 /// Arguments of `replay`.
@@ -40,26 +40,26 @@ pub(super) struct Arguments {
     #[arg(long, value_name = "NUMBER")]
     shift: Option<u64>,
     #[command(flatten)]
-    consent: Consent,
+    consent: ProgramConsent,
 }
 
 /// Whether a capsule may run programs of this machine, which a stranger's would name as well.
 #[derive(clap::Args)]
-pub(super) struct Consent {
+pub(super) struct ProgramConsent {
     /// Allow netsplit to run the programs named in the capsule, with the permissions of your user account. netsplit
     /// remembers this choice. You do not need this flag for programs that you have already run from a config file
     #[arg(long = "run-programs")]
     run_programs: bool,
 }
 
-impl Consent {
+impl ProgramConsent {
     /// Lets the programs of the capsule at `path` run, if that was said.
-    pub(super) fn apply(&self, path: &Path, registry: &Registry) -> Result<(), Failure> {
+    pub(super) fn apply(&self, path: &Path, registry: &Registry) -> Result<(), CliError> {
         if self.run_programs
-            && let (_, Case { plan: Plan { cluster: Some(cluster), .. }, .. }) = read(path, registry)?
+            && let (_, Case { plan: Plan { cluster: Some(cluster), .. }, .. }) = read_capsule(path, registry)?
         {
             cluster.allow();
-            cluster.remember();
+            cluster.allow_persistently();
         }
         Ok(())
     }
@@ -67,47 +67,47 @@ impl Consent {
 
 /// The exit code is that of the run's verdict; a run that differs from its capsule is a failure of the harness, unless it is to
 /// be kept as it is, or is kept for a bug.
-pub(super) fn replay(arguments: &Arguments, registry: &Registry) -> Result<u8, Failure> {
-    let path = capsule_of(&named_run::path(arguments.run.as_deref())?);
+pub(super) fn replay(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
+    let path = capsule_path(&run_path::resolve(arguments.run.as_deref())?);
     arguments.consent.apply(&path, registry)?;
-    if let Some(number) = arguments.shift {
-        return replay_shifted(&path, number, arguments.keep.as_deref(), registry);
+    if let Some(variation) = arguments.shift {
+        return replay_variation(&path, variation, arguments.keep.as_deref(), registry);
     }
     let (capsule, trial) = rerun(&path, registry)?;
     let results = &trial.results;
-    say(&format!("verdict  {} (capsule: {})", results.overall.label(), capsule.verdict.label()));
-    say(&format!("digest   {} (capsule: {})", results.digest, capsule.digest));
-    let repeats = !trial.case.cannot_repeat();
-    let same = if repeats { compare(&path, &capsule, &trial) } else { Ok(()) };
+    print_info(&format!("verdict  {} (capsule: {})", results.overall.label(), capsule.verdict.label()));
+    print_info(&format!("digest   {} (capsule: {})", results.digest, capsule.digest));
+    let is_replayable = !trial.case.is_nondeterministic();
+    let comparison = if is_replayable { compare(&path, &capsule, &trial) } else { Ok(()) };
     let document =
-        json!({ "capsule": path, "verdict": results.overall, "digest": results.digest, "same": same.is_ok() });
-    output::tell("replay", &document);
+        json!({ "capsule": path, "verdict": results.overall, "digest": results.digest, "same": comparison.is_ok() });
+    output::emit_json("replay", &document);
     if let Some(file) = &arguments.keep {
-        keep(file, &path, capsule, &trial)?;
-        if look_again(file, registry) == Kept::Same {
-            say("The bug is fixed: it does not occur in this run or in any variation of it.");
+        save_regression_test(file, &path, capsule, &trial)?;
+        if run_regression_test(file, registry) == RegressionStatus::Same {
+            print_info("The bug is fixed: it does not occur in this run or in any variation of it.");
         }
         return Ok(results.overall.exit_code());
     }
     if capsule.bug.is_some() {
-        let kept = look_again(&path, registry);
-        if kept == Kept::Same {
-            say("The replay is identical to the recorded run, and no variation reproduces the bug.");
+        let status = run_regression_test(&path, registry);
+        if status == RegressionStatus::Same {
+            print_info("The replay is identical to the recorded run, and no variation reproduces the bug.");
         }
-        let overall = match (kept, results.overall) {
-            (Kept::Broken, overall) => overall.max(Overall::Invalid),
+        let overall = match (status, results.overall) {
+            (RegressionStatus::Broken, overall) => overall.max(Overall::Invalid),
             // The shifts say that the bug is mended, where its own small run has nothing left to say.
-            (Kept::Same | Kept::Differs, Overall::Vacuous) => Overall::Valid,
+            (RegressionStatus::Same | RegressionStatus::Differs, Overall::Vacuous) => Overall::Valid,
             (_, overall) => overall,
         };
         return Ok(overall.exit_code());
     }
-    if same.is_err() && capsule.is_of_other_engine() {
-        say(&on_other_engine(&capsule, &trial));
+    if comparison.is_err() && capsule.has_different_engine_version() {
+        print_info(&engine_mismatch_message(&capsule, &trial));
         return Ok(results.overall.exit_code());
     }
-    same?;
-    say(if repeats {
+    comparison?;
+    print_info(if is_replayable {
         "The replay is identical to the recorded run."
     } else {
         "This was a new run of the same plan, because real-time runs cannot be replayed exactly."
@@ -116,128 +116,141 @@ pub(super) fn replay(arguments: &Arguments, registry: &Registry) -> Result<u8, F
 }
 
 /// What is said of a run that differs since this version of netsplit shows its programs other things than the one that wrote the capsule.
-pub(super) fn on_other_engine(capsule: &Capsule, trial: &Trial) -> String {
-    let (was, is) = (capsule.verdict, trial.results.overall);
-    let shows = match trial.signatures().first() {
-        Some(signature) if is == was => format!("The failure still occurs: {signature}"),
-        None if is == was => format!("The verdict is still {}.", is.label()),
-        Some(signature) => format!("The recorded verdict was {}, but the run now fails with {signature}", was.label()),
-        None => format!("The verdict changed from {} to {}.", was.label(), is.label()),
+pub(super) fn engine_mismatch_message(capsule: &Capsule, trial: &Trial) -> String {
+    let (recorded_verdict, current_verdict) = (capsule.verdict, trial.results.overall);
+    let verdict_summary = match trial.signatures().first() {
+        Some(signature) if current_verdict == recorded_verdict => format!("The failure still occurs: {signature}"),
+        None if current_verdict == recorded_verdict => format!("The verdict is still {}.", current_verdict.label()),
+        Some(signature) => {
+            format!("The recorded verdict was {}, but the run now fails with {signature}", recorded_verdict.label())
+        }
+        None => format!("The verdict changed from {} to {}.", recorded_verdict.label(), current_verdict.label()),
     };
-    format!("The replay differs because the capsule was recorded with a different version of the engine. {shows}")
+    format!(
+        "The replay differs because the capsule was recorded with a different version of the engine. {verdict_summary}"
+    )
 }
 
 /// Says what a kept capsule comes to, unless all is as it was: it is held to its bug, and not to the bytes of its run.
-fn look_again(file: &Path, registry: &Registry) -> Kept {
-    let one = regressions::replay(file, registry, cores(), &|| ());
-    if one.kept != Kept::Same {
-        say(&format!("{:<8} {}", one.kept.word(), one.why));
+fn run_regression_test(file: &Path, registry: &Registry) -> RegressionStatus {
+    let result = regressions::replay(file, registry, cpu_count(), &|| ());
+    if result.kept != RegressionStatus::Same {
+        print_info(&format!("{:<8} {}", result.kept.label(), result.why));
     }
-    one.kept
+    result.kept
 }
 
 /// Runs a shift of the plan, which has no digest to be held to; what it shows is printed.
-fn replay_shifted(path: &Path, number: u64, keep_as: Option<&Path>, registry: &Registry) -> Result<u8, Failure> {
-    let (capsule, case) = read(path, registry)?;
-    let case = case.with(regressions::shifted(&case, number)).map_err(Failure::wrong_use)?;
-    let trial = Trial::of(case).map_err(Failure::harness)?;
+fn replay_variation(
+    path: &Path,
+    variation: u64,
+    save_path: Option<&Path>,
+    registry: &Registry,
+) -> Result<u8, CliError> {
+    let (capsule, case) = read_capsule(path, registry)?;
+    let case = case.with_plan(regressions::plan_variation(&case, variation)).map_err(CliError::usage)?;
+    let trial = Trial::run(case).map_err(CliError::internal)?;
     let results = &trial.results;
-    say(&format!("verdict  {} (variation {number} of {})", results.overall.label(), path.display()));
-    results.evidence().for_each(|(_, evidence)| tell_evidence(evidence));
-    results.stuck.iter().for_each(|stuck| say(&stuck.to_string()));
-    let document = json!({ "capsule": path, "shift": number, "verdict": results.overall, "digest": results.digest });
-    output::tell("replay", &document);
-    if let Some(file) = keep_as {
-        keep(file, path, capsule, &trial)?;
+    print_info(&format!("verdict  {} (variation {variation} of {})", results.overall.label(), path.display()));
+    results.evidence().for_each(|(_, evidence)| print_evidence(evidence));
+    results.stuck.iter().for_each(|stuck| print_info(&stuck.to_string()));
+    let document = json!({ "capsule": path, "shift": variation, "verdict": results.overall, "digest": results.digest });
+    output::emit_json("replay", &document);
+    if let Some(file) = save_path {
+        save_regression_test(file, path, capsule, &trial)?;
     }
     Ok(results.overall.exit_code())
 }
 
 /// Keeps a run for the bug that it shows, or that the run of the capsule at `path` once showed.
-fn keep(file: &Path, path: &Path, capsule: Capsule, trial: &Trial) -> Result<(), Failure> {
-    let kept = regressions::keep(file, path, capsule, trial).map_err(|error| not_kept(file, &error))?;
-    let bug = kept.bug.unwrap_or_default();
-    let what = bug.signature.as_ref().map_or_else(|| "any failure".into(), ToString::to_string);
+fn save_regression_test(file: &Path, path: &Path, capsule: Capsule, trial: &Trial) -> Result<(), CliError> {
+    let saved_capsule = regressions::save(file, path, capsule, trial).map_err(|error| save_error(file, &error))?;
+    let bug = saved_capsule.bug.unwrap_or_default();
+    let bug_name = bug.signature.as_ref().map_or_else(|| "any failure".into(), ToString::to_string);
     let commit = bug.commit.map(|commit| format!(", at commit {commit}")).unwrap_or_default();
-    say(&format!("saved    {} as a regression test for {what}{commit}", file.display()));
+    print_info(&format!("saved    {} as a regression test for {bug_name}{commit}", file.display()));
     Ok(())
 }
 
-fn not_kept(file: &Path, error: &std::io::Error) -> Failure {
-    Failure::wrong_use(format!("cannot write {}: {error}; choose another path with --keep", file.display()))
+fn save_error(file: &Path, error: &std::io::Error) -> CliError {
+    CliError::usage(format!("cannot write {}: {error}; choose another path with --keep", file.display()))
 }
 
 /// Reads a capsule; an `Err` says what to name in place of a file that is none.
-pub(super) fn read(path: &Path, registry: &Registry) -> Result<(Capsule, Case), Failure> {
+pub(super) fn read_capsule(path: &Path, registry: &Registry) -> Result<(Capsule, Case), CliError> {
     Capsule::read(path, registry).map_err(|error| {
-        let has_log = path.with_file_name(capsule::LOG).is_file();
-        let instead = match error {
-            BadCapsule::Io(_) if has_log => "; the run did not finish (see its log.txt for the reason)",
-            BadCapsule::Io(_) | BadCapsule::NotOurs => "; pass a run directory, such as `results/runs/latest`",
+        let has_log = path.with_file_name(capsule::LOG_FILE).is_file();
+        let hint = match error {
+            CapsuleError::Io(_) if has_log => "; the run did not finish (see its log.txt for the reason)",
+            CapsuleError::Io(_) | CapsuleError::NotOurs => "; pass a run directory, such as `results/runs/latest`",
             _ => "",
         };
-        Failure::wrong_use(format!("{}: {error}{instead}", path.display()))
+        CliError::usage(format!("{}: {error}{hint}", path.display()))
     })
 }
 
 /// Reads a capsule and runs it again; an `Err` if it is no capsule that can be run here.
-pub(super) fn rerun(path: &Path, registry: &Registry) -> Result<(Capsule, Trial), Failure> {
-    let named = |error: &dyn std::fmt::Display| Failure::wrong_use(format!("{}: {error}", path.display()));
-    let (capsule, case) = read(path, registry)?;
-    tell_other_programs(&capsule, &case);
+pub(super) fn rerun(path: &Path, registry: &Registry) -> Result<(Capsule, Trial), CliError> {
+    let file_error = |error: &dyn std::fmt::Display| CliError::usage(format!("{}: {error}", path.display()));
+    let (capsule, case) = read_capsule(path, registry)?;
+    warn_if_programs_changed(&capsule, &case);
     if case.redis == RedisKind::Server {
-        require_engine().map_err(Failure::harness)?;
-        let here = redis_server::version().map_err(Failure::wrong_use)?;
-        if capsule.redis_version.as_deref() != Some(here.as_str()) {
-            let wanted = capsule.redis_version.as_deref().unwrap_or("an unknown version");
-            return Err(named(&format_args!(
-                "the run was recorded with redis-server {wanted}, but {here} is installed; install the recorded version, or \
+        require_engine().map_err(CliError::internal)?;
+        let installed_version = redis_server::version().map_err(CliError::usage)?;
+        if capsule.redis_version.as_deref() != Some(installed_version.as_str()) {
+            let recorded_version = capsule.redis_version.as_deref().unwrap_or("an unknown version");
+            return Err(file_error(&format_args!(
+                "the run was recorded with redis-server {recorded_version}, but {installed_version} is installed; install the recorded version, or \
                  run the seed again with `netsplit run`"
             )));
         }
     }
-    let trial = Trial::of(case).map_err(Failure::harness)?;
+    let trial = Trial::run(case).map_err(CliError::internal)?;
     Ok((capsule, trial))
 }
 
 /// An `Err` if the run can't be had again, so that a search for a smaller one would compare nothing.
-pub(super) fn check_repeats(path: &Path, registry: &Registry) -> Result<(), Failure> {
-    let (_, case) = read(path, registry)?;
-    let why = || Failure::wrong_use(format!("{}: {NO_REPLAY}", path.display()));
-    if case.cannot_repeat() { Err(why()) } else { Ok(()) }
+pub(super) fn require_replayable(path: &Path, registry: &Registry) -> Result<(), CliError> {
+    let (_, case) = read_capsule(path, registry)?;
+    let not_replayable = || CliError::usage(format!("{}: {NO_REPLAY_REASON}", path.display()));
+    if case.is_nondeterministic() { Err(not_replayable()) } else { Ok(()) }
 }
 
 /// Says it when the run may be another one, since its programs are.
-pub(super) fn tell_other_programs(capsule: &Capsule, case: &Case) {
-    let mut here = case.plan.cluster.as_ref().map(cluster::ProgramCluster::identity).unwrap_or_default();
-    here.extend(cluster::digests(capsule.files.keys().map(Path::new)));
+pub(super) fn warn_if_programs_changed(capsule: &Capsule, case: &Case) {
+    let mut current_digests =
+        case.plan.cluster.as_ref().map(cluster::ProgramCluster::program_digests).unwrap_or_default();
+    current_digests.extend(cluster::file_digests(capsule.files.keys().map(Path::new)));
     let recorded = capsule.programs.iter().chain(&capsule.files);
     let recorded = recorded.map(|(name, digest)| (name.clone(), digest.clone())).collect();
-    if let Some(difference) = cluster::difference(&recorded, &here) {
+    if let Some(difference) = cluster::describe_program_changes(&recorded, &current_digests) {
         warn(&format!("warning: {difference}; the replay may differ from the recorded run"));
     }
 }
 
 /// An `Err` says what differs first between a run and its capsule, the file at `path`.
-pub(super) fn compare(path: &Path, capsule: &Capsule, trial: &Trial) -> Result<(), Failure> {
+pub(super) fn compare(path: &Path, capsule: &Capsule, trial: &Trial) -> Result<(), CliError> {
     if trial.results.digest == capsule.digest && trial.results.overall == capsule.verdict {
         return Ok(());
     }
-    Err(Failure::harness(difference(path, &trial.recording)))
+    Err(CliError::internal(describe_difference(path, &trial.recording)))
 }
 
 /// What differs first between the history beside the capsule, if there is one, and the one of this run.
-fn difference(capsule: &Path, recording: &Recording) -> String {
-    let said = "the replay differs from the recorded run";
-    let beside = capsule.with_file_name("history.jsonl");
-    let Ok(recorded) = fs::read_to_string(&beside) else {
-        return format!("{said}; cannot locate the first difference because {} is not readable", beside.display());
+fn describe_difference(capsule: &Path, recording: &Recording) -> String {
+    let prefix = "the replay differs from the recorded run";
+    let history_path = capsule.with_file_name("history.jsonl");
+    let Ok(recorded) = fs::read_to_string(&history_path) else {
+        return format!(
+            "{prefix}; cannot locate the first difference because {} is not readable",
+            history_path.display()
+        );
     };
-    let here = digest::history(recording);
-    match Difference::first(&recorded, &String::from_utf8_lossy(&here)) {
+    let replayed_history = digest::canonical_history(recording);
+    match Difference::first(&recorded, &String::from_utf8_lossy(&replayed_history)) {
         Some(difference) => {
-            format!("{said}, starting at event {}{}", difference.line, difference.describe("recorded", "replay"))
+            format!("{prefix}, starting at event {}{}", difference.line, difference.describe("recorded", "replay"))
         }
-        None => format!("{said}: the client operations match, but the network messages differ"),
+        None => format!("{prefix}: the client operations match, but the network messages differ"),
     }
 }

@@ -14,14 +14,14 @@ use tracing_subscriber::fmt::MakeWriter;
 use tracing_subscriber::layer::SubscriberExt;
 use tracing_subscriber::util::SubscriberInitExt;
 
-use super::{Failure, say};
-use crate::recording::log::describe;
+use super::{CliError, print_info};
+use crate::recording::log::log_filter;
 use crate::registry::Registry;
 use crate::serve::layout::Layout;
 use crate::serve::{node, redis};
 
 /// The name of the command that keeps a program no longer than whoever started it.
-pub(super) const GUARD: &str = "guard";
+pub(super) const GUARD_COMMAND: &str = "guard";
 
 const DEFAULT_COOKIE: &str = "netsplit";
 
@@ -59,60 +59,60 @@ pub(super) struct Arguments {
 }
 
 /// Exit code 0 after Ctrl-C; 70 if the cluster could not be started, or its only node ended.
-pub(super) fn serve(arguments: &Arguments, registry: &Registry) -> Result<u8, Failure> {
-    let system = registry.system(&arguments.system).map_err(Failure::wrong_use)?;
+pub(super) fn serve(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
+    let system = registry.system(&arguments.system).map_err(CliError::usage)?;
     let redis = match (&arguments.redis, system.redis) {
         (Some(_), None) => {
-            return Err(Failure::wrong_use(format!("system `{}` does not use Redis; remove --redis", system.name)));
+            return Err(CliError::usage(format!("system `{}` does not use Redis; remove --redis", system.name)));
         }
-        (Some(url), Some(_)) => Some(redis::address(url).map_err(Failure::wrong_use)?),
+        (Some(url), Some(_)) => Some(redis::resolve_url(url).map_err(CliError::usage)?),
         (None, _) => None,
     };
     if let Some(data) = &arguments.data {
-        let named = |error| {
+        let create_dir_message = |error| {
             format!("cannot create directory {}: {error}; choose another directory with --data", data.display())
         };
-        std::fs::create_dir_all(data).map_err(|error| Failure::wrong_use(named(error)))?;
+        std::fs::create_dir_all(data).map_err(|error| CliError::usage(create_dir_message(error)))?;
     }
     match &arguments.node {
         None => cluster::run(arguments, system, redis),
-        Some(_) if system.redis.is_some() && redis.is_none() => Err(Failure::wrong_use(format!(
+        Some(_) if system.redis.is_some() && redis.is_none() => Err(CliError::usage(format!(
             "all nodes of `{}` must use the same Redis server; specify it with --redis redis://HOST:PORT",
             system.name
         ))),
         Some(_) if arguments.port == 0 => {
-            Err(Failure::wrong_use("--node cannot be used with --port 0; set --port to the client port of n1"))
+            Err(CliError::usage("--node cannot be used with --port 0; set --port to the client port of n1"))
         }
         Some(name) => {
-            let layout = Layout::new(arguments.nodes, arguments.port).map_err(Failure::wrong_use)?;
-            one(arguments, system, name, &layout.on(redis))
+            let layout = Layout::new(arguments.nodes, arguments.port).map_err(CliError::usage)?;
+            run_single_node(arguments, system, name, &layout.with_redis(redis))
         }
     }
 }
 
 /// The folder of one host of `system` under `data`: two systems never read each other's files.
-fn folder(data: &Path, system: &System, host: &str) -> PathBuf {
+fn host_data_dir(data: &Path, system: &System, host: &str) -> PathBuf {
     data.join(system.name).join(host)
 }
 
 /// Runs one node here.
-fn one(arguments: &Arguments, system: &System, name: &str, layout: &Layout) -> Result<u8, Failure> {
+fn run_single_node(arguments: &Arguments, system: &System, name: &str, layout: &Layout) -> Result<u8, CliError> {
     let names = layout.names();
-    let Some(name) = names.iter().find(|known| known.as_ref() == name) else {
+    let Some(name) = names.iter().find(|candidate| candidate.as_ref() == name) else {
         let last = &names[names.len() - 1];
-        return Err(Failure::wrong_use(format!("unknown node `{name}`; the nodes are n1 to {last}")));
+        return Err(CliError::usage(format!("unknown node `{name}`; the nodes are n1 to {last}")));
     };
     log_to_standard_error(name);
     if !arguments.until_eof {
-        say(&format!(
+        print_info(&format!(
             "Running {} node {name} at http://{} (press Ctrl-C to stop)",
             system.name,
-            layout.clients_of(name)
+            layout.client_addr(name)
         ));
     }
-    let folder = folder(arguments.data.as_deref().expect("--node requires --data"), system, name);
-    node::run(system, name, layout, &arguments.cookie, &folder, stop::asked(arguments.until_eof))
-        .map_err(|ended| Failure::harness(format!("{name} stopped: {ended}")))?;
+    let dir = host_data_dir(arguments.data.as_deref().expect("--node requires --data"), system, name);
+    node::run(system, name, layout, &arguments.cookie, &dir, stop::wait_for_shutdown(arguments.until_eof))
+        .map_err(|error| CliError::internal(format!("{name} stopped: {error}")))?;
     Ok(0)
 }
 
@@ -122,28 +122,28 @@ fn log_to_standard_error(name: &Arc<str>) {
         .without_time()
         .with_target(false)
         .with_ansi(false)
-        .with_writer(Named(name.clone()))
+        .with_writer(PrefixedStderr(name.clone()))
         .finish()
-        .with(describe());
+        .with(log_filter());
     subscriber.init();
 }
 
 /// Puts a node's name before each line.
-struct Named(Arc<str>);
+struct PrefixedStderr(Arc<str>);
 
-impl<'a> MakeWriter<'a> for Named {
-    type Writer = Named;
+impl<'a> MakeWriter<'a> for PrefixedStderr {
+    type Writer = PrefixedStderr;
 
-    fn make_writer(&'a self) -> Named {
-        Named(self.0.clone())
+    fn make_writer(&'a self) -> PrefixedStderr {
+        PrefixedStderr(self.0.clone())
     }
 }
 
-impl io::Write for Named {
+impl io::Write for PrefixedStderr {
     /// A line comes in one piece.
     fn write(&mut self, line: &[u8]) -> io::Result<usize> {
-        let named = [self.0.as_bytes(), b" ", line].concat();
-        io::stderr().lock().write_all(&named)?;
+        let prefixed_line = [self.0.as_bytes(), b" ", line].concat();
+        io::stderr().lock().write_all(&prefixed_line)?;
         Ok(line.len())
     }
 
@@ -154,7 +154,7 @@ impl io::Write for Named {
 
 /// Arguments of the guard.
 #[derive(clap::Args)]
-pub(super) struct Guarded {
+pub(super) struct GuardArguments {
     /// The program and its arguments
     #[arg(trailing_var_arg = true, allow_hyphen_values = true, required = true)]
     command: Vec<std::ffi::OsString>,
@@ -162,24 +162,24 @@ pub(super) struct Guarded {
 
 /// Runs a program, prints its process number, and ends it when standard input does: whoever started the guard may die of
 /// anything, and still leaves nothing behind.
-pub(super) fn guard(arguments: &Guarded) -> Result<u8, Failure> {
-    let (program, rest) = arguments.command.split_first().expect("the arguments are required");
-    let named = |error: io::Error| Failure::harness(format!("{}: {error}", program.display()));
+pub(super) fn guard(arguments: &GuardArguments) -> Result<u8, CliError> {
+    let (program, args) = arguments.command.split_first().expect("the arguments are required");
+    let program_error = |error: io::Error| CliError::internal(format!("{}: {error}", program.display()));
     let mut child =
-        Command::new(program).args(rest).stdin(Stdio::null()).stdout(Stdio::null()).spawn().map_err(named)?;
-    say(&child.id().to_string());
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(Failure::harness)?;
-    let asked_to_stop = runtime.block_on(async {
-        let mut asked = std::pin::pin!(stop::asked(true));
-        while child.try_wait().map_err(named)?.is_none() {
-            if tokio::time::timeout(stop::LOOK, &mut asked).await.is_ok() {
-                return Ok::<_, Failure>(true);
+        Command::new(program).args(args).stdin(Stdio::null()).stdout(Stdio::null()).spawn().map_err(program_error)?;
+    print_info(&child.id().to_string());
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(CliError::internal)?;
+    let stop_requested = runtime.block_on(async {
+        let mut shutdown = std::pin::pin!(stop::wait_for_shutdown(true));
+        while child.try_wait().map_err(program_error)?.is_none() {
+            if tokio::time::timeout(stop::POLL_INTERVAL, &mut shutdown).await.is_ok() {
+                return Ok::<_, CliError>(true);
             }
         }
         Ok(false)
     })?;
     // It may have ended by itself.
-    let _gone = child.kill();
-    child.wait().map_err(named)?;
-    Ok(if asked_to_stop { 0 } else { super::HARNESS_FAILED })
+    let _kill_result = child.kill();
+    child.wait().map_err(program_error)?;
+    Ok(if stop_requested { 0 } else { super::EXIT_HARNESS_FAILURE })
 }

@@ -5,7 +5,7 @@ use std::io::{self, Write};
 use clap::CommandFactory;
 use clap_complete::Shell;
 
-use super::{Arguments as Program, Failure};
+use super::{Arguments as Program, CliError};
 
 /// Arguments of `completions`.
 #[derive(clap::Args)]
@@ -16,22 +16,22 @@ pub(super) struct Arguments {
 }
 
 /// Prints the completions of a shell.
-pub(super) fn completions(arguments: &Arguments) -> Result<u8, Failure> {
+pub(super) fn completions(arguments: &Arguments) -> Result<u8, CliError> {
     let mut script = Vec::new();
     clap_complete::generate(arguments.shell, &mut Program::command(), "netsplit", &mut script);
-    print(&script).map_err(Failure::harness)
+    print(&script).map_err(CliError::internal)
 }
 
 /// Prints the manual page.
-pub(super) fn man() -> Result<u8, Failure> {
+pub(super) fn man() -> Result<u8, CliError> {
     let mut page = Vec::new();
-    clap_mangen::Man::new(Program::command()).render(&mut page).map_err(Failure::harness)?;
-    print(&page).map_err(Failure::harness)
+    clap_mangen::Man::new(Program::command()).render(&mut page).map_err(CliError::internal)?;
+    print(&page).map_err(CliError::internal)
 }
 
 /// Prints the JSON Schema of config files.
-pub(super) fn schema() -> Result<u8, Failure> {
-    print(include_bytes!("../../schema/netsplit.schema.json")).map_err(Failure::harness)
+pub(super) fn schema() -> Result<u8, CliError> {
+    print(include_bytes!("../../schema/netsplit.schema.json")).map_err(CliError::internal)
 }
 
 /// Writes to standard output; a reader that went away has what it wanted.

@@ -3,19 +3,19 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use super::output::{self, say};
-use super::replay::{Consent, check_repeats, compare, on_other_engine, rerun};
-use super::smallest::{Smallest, now};
+use super::output::{self, print_info};
+use super::replay::{ProgramConsent, compare, engine_mismatch_message, require_replayable, rerun};
+use super::smallest::{ShrunkRun, now};
 use super::summary::print_summary;
-use super::{Failure, bar, cores, interrupt, named_run};
-use crate::again::Caller;
+use super::{CliError, bar, cpu_count, interrupt, run_path};
 use crate::capsule;
 use crate::real_duration;
 use crate::registry::Registry;
+use crate::rerun_command::Launcher;
 use crate::shrink::{Options, Shrunk, Size, limits, shrink_within, work};
 
 /// The default time budget for real programs.
-const BUDGET_WITH_PROGRAMS: Duration = Duration::from_mins(5);
+const REAL_PROGRAM_BUDGET: Duration = Duration::from_mins(5);
 
 /// Arguments of `shrink`.
 #[derive(clap::Args)]
@@ -29,7 +29,7 @@ pub(super) struct Arguments {
     run: Option<PathBuf>,
     /// Maximum wall-clock time. When the time is up, netsplit saves the smallest failing run found so far [default: 300s for
     /// real programs, and a deterministic work limit for simulated systems]
-    #[arg(long, value_name = "TIME", value_parser = budget)]
+    #[arg(long, value_name = "TIME", value_parser = parse_budget)]
     budget: Option<Duration>,
     /// Number of runs to execute in parallel [default: number of CPU cores]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1024))]
@@ -38,70 +38,70 @@ pub(super) struct Arguments {
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
     #[command(flatten)]
-    consent: Consent,
+    consent: ProgramConsent,
 }
 
 /// A duration, or a number of seconds.
-fn budget(text: &str) -> Result<Duration, String> {
+fn parse_budget(text: &str) -> Result<Duration, String> {
     text.parse()
         .map_or_else(|_| real_duration::parse(text), |seconds| real_duration::validate(Duration::from_secs(seconds)))
 }
 
 /// The exit code is that of the verdict of the shrunk run, unless an interrupt ended the search.
-pub(super) fn shrink(arguments: &Arguments, registry: &Registry) -> Result<u8, Failure> {
-    interrupt::listen("stopping and saving the smallest run found so far");
-    let path = capsule::capsule_of(&named_run::smallest(arguments.run.as_deref())?);
-    let out = &arguments.out.clone().unwrap_or_else(|| named_run::beside(&path));
+pub(super) fn shrink(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
+    interrupt::install_handlers("stopping and saving the smallest run found so far");
+    let path = capsule::capsule_path(&run_path::resolve_preferring_shrunk(arguments.run.as_deref())?);
+    let out = &arguments.out.clone().unwrap_or_else(|| run_path::derived_runs_dir(&path));
     arguments.consent.apply(&path, registry)?;
-    check_repeats(&path, registry)?;
-    let began = now();
+    require_replayable(&path, registry)?;
+    let started_at = now();
     let (capsule, trial) = rerun(&path, registry)?;
     match compare(&path, &capsule, &trial) {
-        Err(_) if capsule.is_of_other_engine() => say(&on_other_engine(&capsule, &trial)),
-        same => same?,
+        Err(_) if capsule.has_different_engine_version() => print_info(&engine_mismatch_message(&capsule, &trial)),
+        comparison => comparison?,
     }
     let Some(signature) = trial.signatures().into_iter().next() else {
         let verdict = trial.results.overall.label();
-        return Err(Failure::wrong_use(format!(
+        return Err(CliError::usage(format!(
             "{}: the run is {verdict}, so there is no failure to shrink; pass a failing run",
             path.display()
         )));
     };
-    super::make_folder(out)?;
-    let before = Size::of(&trial.case);
-    let bar = bar::searching();
-    let (budget, max_work) = limits(&trial.case, arguments.budget, BUDGET_WITH_PROGRAMS, work::THOROUGH_LIMIT);
+    super::create_output_dir(out)?;
+    let original_size = Size::from_plan(&trial.case);
+    let bar = bar::shrink_spinner();
+    let (budget, max_work) = limits(&trial.case, arguments.budget, REAL_PROGRAM_BUDGET, work::THOROUGH_LIMIT);
     let options = Options {
-        jobs: arguments.jobs.map_or_else(cores, usize::from),
-        budget: budget.saturating_sub(began.elapsed()),
-        stop: &interrupt::came,
-        progress: &|size, runs| bar::found(&bar, size, runs),
+        jobs: arguments.jobs.map_or_else(cpu_count, usize::from),
+        budget: budget.saturating_sub(started_at.elapsed()),
+        stop: &interrupt::stop_requested,
+        progress: &|size, runs| bar::show_shrink_progress(&bar, size, runs),
     };
-    let ended = shrink_within(trial, &signature, &options, max_work);
+    let result = shrink_within(trial, &signature, &options, max_work);
     bar.finish_and_clear();
-    let shrunk = ended.map_err(Failure::harness)?;
-    let folder = out.join(format!("{}-shrunk", capsule::name(&shrunk.trial.case)));
-    shrunk.trial.write(&folder, capsule.redis_version.as_deref()).map_err(|error| super::unwritten(&folder, &error))?;
-    super::index(out)?;
-    tell(&before, &shrunk, &folder, budget);
-    let document = Smallest { before, shrunk, folder };
-    output::tell("shrink", &document.document());
-    let Smallest { shrunk, .. } = document;
+    let shrunk = result.map_err(CliError::internal)?;
+    let dir = out.join(format!("{}-shrunk", capsule::run_dir_name(&shrunk.trial.case)));
+    shrunk.trial.write(&dir, capsule.redis_version.as_deref()).map_err(|error| super::write_error(&dir, &error))?;
+    super::update_index(out)?;
+    print_result(&original_size, &shrunk, &dir, budget);
+    let shrunk_run = ShrunkRun { original_size, shrunk, dir };
+    output::emit_json("shrink", &shrunk_run.to_json());
+    let ShrunkRun { shrunk, .. } = shrunk_run;
     // Nobody is to take a search that was cut short for one that ended.
-    let is_whole = shrunk.is_minimal || !interrupt::came();
-    Ok(if is_whole { shrunk.trial.results.overall.exit_code() } else { interrupt::INTERRUPTED })
+    let is_complete = shrunk.is_minimal || !interrupt::stop_requested();
+    Ok(if is_complete { shrunk.trial.results.overall.exit_code() } else { interrupt::INTERRUPTED })
 }
 
-fn tell(before: &Size, shrunk: &Shrunk, folder: &Path, budget: Duration) {
+fn print_result(before: &Size, shrunk: &Shrunk, dir: &Path, budget: Duration) {
     let Shrunk { trial, signature, is_minimal, runs } = shrunk;
-    say(&signature.to_string());
-    for line in table(before, &Size::of(&trial.case)) {
-        say(&line);
+    print_info(&signature.to_string());
+    for line in size_table(before, &Size::from_plan(&trial.case)) {
+        print_info(&line);
     }
-    say("");
-    say(&if *is_minimal {
+    print_info("");
+    print_info(&if *is_minimal {
         format!("Minimal after {runs} runs: removing any single fault or operation makes the failure disappear.")
-    } else if interrupt::came() {
+    } else if interrupt::stop_requested() {
         format!("Interrupted after {runs} runs. The result may not be minimal.")
     } else if budget == Duration::MAX {
         format!(
@@ -111,16 +111,16 @@ fn tell(before: &Size, shrunk: &Shrunk, folder: &Path, budget: Duration) {
         let budget = humantime::format_duration(budget);
         format!("The {budget} budget ran out after {runs} runs. The result may not be minimal; try a larger --budget.")
     });
-    say("The shrunk run was replayed twice with identical results.");
-    say("");
+    print_info("The shrunk run was replayed twice with identical results.");
+    print_info("");
     print_summary(trial, trial.results.evidence_of(signature));
-    say(&format!("report  {}", folder.join("report.html").display()));
-    say(&format!("replay  {}", Caller::here().replay(&folder.join("capsule.json"))));
+    print_info(&format!("report  {}", dir.join("report.html").display()));
+    print_info(&format!("replay  {}", Launcher::current().replay_command(&dir.join("capsule.json"))));
 }
 
 /// What went from what to what.
-fn table(before: &Size, after: &Size) -> Vec<String> {
-    let seconds = |length: Duration| format!("{} s", length.as_secs_f64());
+fn size_table(before: &Size, after: &Size) -> Vec<String> {
+    let format_seconds = |length: Duration| format!("{} s", length.as_secs_f64());
     let rows = [
         ("", "before".to_owned(), "after".to_owned()),
         ("faults", before.faults.to_string(), after.faults.to_string()),
@@ -130,7 +130,7 @@ fn table(before: &Size, after: &Size) -> Vec<String> {
         ("clients", before.clients.to_string(), after.clients.to_string()),
         ("keys", before.keys.to_string(), after.keys.to_string()),
         ("nodes", before.nodes.to_string(), after.nodes.to_string()),
-        ("duration", seconds(before.length), seconds(after.length)),
+        ("duration", format_seconds(before.length), format_seconds(after.length)),
     ];
-    rows.iter().map(|(what, before, after)| format!("  {what:<12}{before:>9}{after:>9}")).collect()
+    rows.iter().map(|(label, before, after)| format!("  {label:<12}{before:>9}{after:>9}")).collect()
 }

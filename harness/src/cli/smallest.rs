@@ -5,77 +5,77 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
-use super::{Failure, bar, cores, interrupt, unwritten};
+use super::{CliError, bar, cpu_count, interrupt, write_error};
 use crate::capsule;
 use crate::judge::signature::Signature;
 use crate::pipeline::Trial;
 use crate::shrink::{Options, Shrunk, Size, limits, shrink_within, work};
 
 /// The real time that shrinking may take in total for real programs. Simulated systems have a work limit for each failure instead.
-const BUDGET_WITH_PROGRAMS: Duration = Duration::from_secs(30);
+const REAL_PROGRAM_BUDGET: Duration = Duration::from_secs(30);
 
 /// A run that was cut down.
-pub(super) struct Smallest {
+pub(super) struct ShrunkRun {
     /// The size of the whole run.
-    pub(super) before: Size,
+    pub(super) original_size: Size,
     /// What is left of it.
     pub(super) shrunk: Shrunk,
     /// Where its files are.
-    pub(super) folder: PathBuf,
+    pub(super) dir: PathBuf,
 }
 
 /// Cuts down the first run of each kind of finding, the worst kinds first. One that can't be cut down is left out: what it showed is as true
 /// as before.
-pub(super) fn of_each_kind<'r>(
+pub(super) fn shrink_each_finding<'r>(
     runs: impl Iterator<Item = &'r Trial>,
     redis_version: Option<&str>,
     out: &Path,
-) -> Result<Vec<Smallest>, Failure> {
-    let mut kinds: Vec<(&Trial, Signature)> = Vec::new();
-    for trial in runs.filter(|trial| !trial.case.cannot_repeat()) {
+) -> Result<Vec<ShrunkRun>, CliError> {
+    let mut findings: Vec<(&Trial, Signature)> = Vec::new();
+    for trial in runs.filter(|trial| !trial.case.is_nondeterministic()) {
         for signature in trial.signatures() {
-            if kinds.iter().all(|(_, known)| *known != signature) {
-                kinds.push((trial, signature));
+            if findings.iter().all(|(_, seen_signature)| *seen_signature != signature) {
+                findings.push((trial, signature));
             }
         }
     }
-    kinds.sort_by_key(|(trial, _)| std::cmp::Reverse(trial.results.overall));
-    let ends = now() + BUDGET_WITH_PROGRAMS;
-    let mut smallest = Vec::new();
-    for (trial, signature) in kinds {
-        let Some(shrunk) = cut_down(trial, &signature, ends.saturating_duration_since(now())) else { continue };
-        let anomaly = if smallest.is_empty() { String::new() } else { format!("-{}", signature.anomaly) };
-        let folder = out.join(format!("{}{anomaly}-shrunk", capsule::name(&shrunk.trial.case)));
+    findings.sort_by_key(|(trial, _)| std::cmp::Reverse(trial.results.overall));
+    let deadline = now() + REAL_PROGRAM_BUDGET;
+    let mut shrunk_runs = Vec::new();
+    for (trial, signature) in findings {
+        let Some(shrunk) = try_shrink(trial, &signature, deadline.saturating_duration_since(now())) else { continue };
+        let anomaly_suffix = if shrunk_runs.is_empty() { String::new() } else { format!("-{}", signature.anomaly) };
+        let dir = out.join(format!("{}{anomaly_suffix}-shrunk", capsule::run_dir_name(&shrunk.trial.case)));
         // The latest run stays the whole one: scripts read its files.
-        let files = shrunk.trial.files(&folder, redis_version, None);
-        files.and_then(|files| capsule::write(&folder, &files)).map_err(|error| unwritten(&folder, &error))?;
-        let before = Size::of(&trial.case);
-        smallest.push(Smallest { before, shrunk, folder });
+        let files = shrunk.trial.files(&dir, redis_version, None);
+        files.and_then(|files| capsule::write(&dir, &files)).map_err(|error| write_error(&dir, &error))?;
+        let original_size = Size::from_plan(&trial.case);
+        shrunk_runs.push(ShrunkRun { original_size, shrunk, dir });
     }
-    Ok(smallest)
+    Ok(shrunk_runs)
 }
 
-fn cut_down(trial: &Trial, signature: &Signature, time_left: Duration) -> Option<Shrunk> {
+fn try_shrink(trial: &Trial, signature: &Signature, time_left: Duration) -> Option<Shrunk> {
     let (budget, max_work) = limits(&trial.case, None, time_left, work::DEFAULT_LIMIT);
-    if budget.is_zero() || interrupt::came() {
+    if budget.is_zero() || interrupt::stop_requested() {
         return None;
     }
-    let bar = bar::searching();
-    let progress = |size: &Size, runs: usize| bar::found(&bar, size, runs);
-    let options = Options { jobs: cores(), budget, stop: &interrupt::came, progress: &progress };
+    let bar = bar::shrink_spinner();
+    let progress = |size: &Size, runs: usize| bar::show_shrink_progress(&bar, size, runs);
+    let options = Options { jobs: cpu_count(), budget, stop: &interrupt::stop_requested, progress: &progress };
     let shrunk = shrink_within(trial.clone(), signature, &options, max_work).ok();
     bar.finish_and_clear();
     shrunk.filter(|shrunk| shrunk.trial.case.plan != trial.case.plan)
 }
 
-impl Smallest {
+impl ShrunkRun {
     /// As programs read it.
-    pub(super) fn document(&self) -> Value {
-        let Smallest { before, shrunk, folder } = self;
+    pub(super) fn to_json(&self) -> Value {
+        let ShrunkRun { original_size: before, shrunk, dir } = self;
         json!({
-            "signature": shrunk.signature.to_string(), "before": before.document(),
-            "after": Size::of(&shrunk.trial.case).document(), "is_minimal": shrunk.is_minimal, "runs": shrunk.runs,
-            "folder": folder,
+            "signature": shrunk.signature.to_string(), "before": before.to_json(),
+            "after": Size::from_plan(&shrunk.trial.case).to_json(), "is_minimal": shrunk.is_minimal, "runs": shrunk.runs,
+            "folder": dir,
         })
     }
 }

@@ -6,46 +6,47 @@ use std::path::{Path, PathBuf};
 
 use netsplit_checker::{History, fitting};
 
-use super::Failure;
+use super::CliError;
 use crate::capsule::resolve_latest;
 
 /// What a folder calls its history, the most exact first. A store of Jepsen's holds its newest run as `latest`.
-const NAMES: [&str; 5] = ["history.jsonl", "history.edn", "latest/history.jsonl", "latest/history.edn", "history.txt"];
+const HISTORY_FILES: [&str; 5] =
+    ["history.jsonl", "history.edn", "latest/history.jsonl", "latest/history.edn", "history.txt"];
 
 /// Stands for standard input.
 const STANDARD_INPUT: &str = "-";
 
 /// The file that is meant by `path`.
-pub(super) fn file_of(path: &Path) -> PathBuf {
-    let held = NAMES.iter().map(|name| resolve_latest(&path.join(name))).find(|file| file.is_file());
-    held.unwrap_or_else(|| resolve_latest(path))
+pub(super) fn resolve_history_file(path: &Path) -> PathBuf {
+    let history_file = HISTORY_FILES.iter().map(|name| resolve_latest(&path.join(name))).find(|file| file.is_file());
+    history_file.unwrap_or_else(|| resolve_latest(path))
 }
 
 /// What a person reads for `path`.
-pub(super) fn shown(path: &Path) -> String {
+pub(super) fn display_path(path: &Path) -> String {
     if path == Path::new(STANDARD_INPUT) { "standard input".to_owned() } else { path.display().to_string() }
 }
 
 /// Opens the file, or standard input for `-`.
-pub(super) fn open(path: &Path) -> Result<Box<dyn BufRead>, Failure> {
+pub(super) fn open(path: &Path) -> Result<Box<dyn BufRead>, CliError> {
     if path == Path::new(STANDARD_INPUT) {
         return Ok(Box::new(io::stdin().lock()));
     }
-    let refused = |why: String| Failure::wrong_use(format!("{}: {why}", path.display()));
+    let file_error = |reason: String| CliError::usage(format!("{}: {reason}", path.display()));
     if path.is_dir() {
-        return Err(refused(
+        return Err(file_error(
             "this directory contains no history.jsonl or history.edn; pass the path of a history file".to_owned(),
         ));
     }
     let file = File::open(path).map_err(|error| match error.kind() {
-        ErrorKind::NotFound => refused("no such file".to_owned()),
-        _ => refused(format!("cannot open the file: {error}")),
+        ErrorKind::NotFound => file_error("no such file".to_owned()),
+        _ => file_error(format!("cannot open the file: {error}")),
     })?;
     Ok(Box::new(BufReader::new(file)))
 }
 
 /// What the workloads of Maelstrom and the tests of Jepsen are histories of: the first word that a name holds counts.
-const WORKLOADS: [(&str, &str); 20] = [
+const WORKLOAD_MODELS: [(&str, &str); 20] = [
     ("list-append", "list-append"),
     ("append", "list-append"),
     ("rw-register", "rw-register"),
@@ -70,14 +71,14 @@ const WORKLOADS: [(&str, &str); 20] = [
 
 /// The model of a history for which none was named, and how it was found: by the name of its workload in a store
 /// (`store/NAME/TIME/history.edn`), or else by its operations.
-pub(super) fn model_of(path: &Path, history: &History) -> Option<(&'static str, String)> {
-    let real = path.canonicalize().ok();
-    let workload = real.as_deref().and_then(|path| path.parent()?.parent()?.file_name()?.to_str());
+pub(super) fn infer_model(path: &Path, history: &History) -> Option<(&'static str, String)> {
+    let canonical_path = path.canonicalize().ok();
+    let workload = canonical_path.as_deref().and_then(|path| path.parent()?.parent()?.file_name()?.to_str());
     let by_name = workload.and_then(|workload| {
-        let (_, model) = WORKLOADS.into_iter().find(|(word, _)| workload.contains(word))?;
+        let (_, model) = WORKLOAD_MODELS.into_iter().find(|(keyword, _)| workload.contains(keyword))?;
         let fits = !history.events.is_empty() && fitting::unknown_operation(model, history).is_none();
         fits.then(|| (model, format!("the directory name indicates the `{}` workload", workload.escape_debug())))
     });
-    let by_operations = || Some((fitting::likeliest(history)?, "the operations match this model".to_owned()));
+    let by_operations = || Some((fitting::infer_model(history)?, "the operations match this model".to_owned()));
     by_name.or_else(by_operations)
 }

@@ -7,138 +7,142 @@ use std::path::Path;
 use netsplit_checker::Evidence;
 use serde_json::json;
 
-use super::output::{self, say, say_finding};
-use super::run::Finished;
-use super::smallest::Smallest;
-use super::{named_run, tell_evidence, tell_steps};
-use crate::again::Caller;
+use super::output::{self, print_important, print_info};
+use super::run::FinishedRun;
+use super::smallest::ShrunkRun;
+use super::{print_evidence, print_steps, run_path};
 use crate::capsule;
-use crate::cluster::NO_REPLAY;
-use crate::judge::{Judged, Overall};
+use crate::cluster::NO_REPLAY_REASON;
+use crate::judge::{CheckerResult, Overall};
 use crate::pipeline::Trial;
 use crate::plan::case::Case;
 use crate::report::Report;
+use crate::rerun_command::Launcher;
 
 /// What there is to say at the end.
 pub(super) struct Summary<'a> {
     /// The runs that came to their end.
-    pub(super) finished: &'a [Finished],
+    pub(super) finished: &'a [FinishedRun],
     /// How many did not.
     pub(super) failures: usize,
     /// Seeds that an interrupt left out.
-    pub(super) undone: &'a Range<u64>,
+    pub(super) skipped_seeds: &'a Range<u64>,
     /// How many runs there were to be.
     pub(super) total: u64,
     /// What was found, cut down, the worst first.
-    pub(super) smallest: &'a [Smallest],
+    pub(super) shrunk_runs: &'a [ShrunkRun],
 }
 
 impl Summary<'_> {
     /// Says it.
-    pub(super) fn tell(&self) {
-        self.counts();
+    pub(super) fn print(&self) {
+        self.print_counts();
         // The first of the worst.
-        let Some(shown) = self.finished.iter().rev().max_by_key(|run| run.results.overall) else { return };
-        for Judged { checker, verdict } in &shown.results.verdicts {
+        let Some(worst_run) = self.finished.iter().rev().max_by_key(|run| run.results.overall) else { return };
+        for CheckerResult { checker, verdict } in &worst_run.results.verdicts {
             if let netsplit_checker::Verdict::Unknown(cause) = verdict {
-                say(&format!("the {checker} checker could not decide: {cause}"));
+                print_info(&format!("the {checker} checker could not decide: {cause}"));
             }
         }
-        let (smallest, others) = self.smallest.split_at(self.smallest.len().min(1));
-        let folder = smallest.first().map_or(&shown.folder, |smallest| &smallest.folder);
+        let (smallest, other_failures) = self.shrunk_runs.split_at(self.shrunk_runs.len().min(1));
+        let dir = smallest.first().map_or(&worst_run.dir, |smallest| &smallest.dir);
         if let Some(smallest) = smallest.first() {
-            story(smallest);
-        } else if let Some(trial) = &shown.trial {
-            say_finding(&format!("seed {}:", shown.case.seed));
+            print_failure(smallest);
+        } else if let Some(trial) = &worst_run.trial {
+            print_important(&format!("seed {}:", worst_run.case.seed));
             print_summary(trial, trial.results.evidence().next().map(|(_, evidence)| evidence));
         }
-        if let Some(hint) = shown.hint {
-            say(&format!("hint    {hint}"));
+        if let Some(hint) = worst_run.hint {
+            print_info(&format!("hint    {hint}"));
         }
-        say(&format!("report  {}", folder.join("report.html").display()));
-        say(&format!("replay  {}", replay(&shown.case, folder)));
+        print_info(&format!("report  {}", dir.join("report.html").display()));
+        print_info(&format!("replay  {}", replay_command(&worst_run.case, dir)));
         if let Some(smallest) = smallest.first() {
-            let whole = self.finished.iter().find(|run| run.case.seed == smallest.shrunk.trial.case.seed);
-            if let Some(whole) = whole {
-                say(&format!("full    {} (before shrinking)", whole.folder.join("report.html").display()));
+            let original_run = self.finished.iter().find(|run| run.case.seed == smallest.shrunk.trial.case.seed);
+            if let Some(original_run) = original_run {
+                print_info(&format!("full    {} (before shrinking)", original_run.dir.join("report.html").display()));
             }
         }
-        for other in others {
-            let (signature, report) = (&other.shrunk.signature, other.folder.join("report.html"));
-            say(&format!("also    {signature}: {}", report.display()));
+        for other in other_failures {
+            let (signature, report) = (&other.shrunk.signature, other.dir.join("report.html"));
+            print_info(&format!("also    {signature}: {}", report.display()));
         }
-        if shown.results.evidence().next().is_some() {
-            next(shown, smallest.first());
+        if worst_run.results.evidence().next().is_some() {
+            print_next_steps(worst_run, smallest.first());
         }
     }
 
-    fn counts(&self) {
+    fn print_counts(&self) {
         let count = |overall| self.finished.iter().filter(|run| run.results.overall == overall).count();
-        let words = [Overall::Invalid, Overall::Liveness, Overall::Unknown, Overall::Vacuous, Overall::Valid];
+        let all_verdicts = [Overall::Invalid, Overall::Liveness, Overall::Unknown, Overall::Vacuous, Overall::Valid];
         // `Unknown` and `Vacuous` share a label, so they are counted together.
-        let by_label = words.chunk_by(|a, b| a.label() == b.label());
+        let by_label = all_verdicts.chunk_by(|a, b| a.label() == b.label());
         let totals = by_label.map(|group| (group.iter().copied().map(count).sum::<usize>(), group[0].label()));
         let mut counts: Vec<String> =
             totals.filter(|(runs, _)| *runs > 0).map(|(runs, label)| format!("{runs} {label}")).collect();
-        let missing = self.undone.end - self.undone.start;
+        let skipped_count = self.skipped_seeds.end - self.skipped_seeds.start;
         counts.extend((self.failures > 0).then(|| format!("{} could not run", self.failures)));
-        counts.extend((missing > 0).then(|| format!("{missing} skipped")));
-        let verdicts: BTreeMap<&str, usize> = words.iter().map(|word| (word.word(), count(*word))).collect();
-        let shrunk: Vec<_> = self.smallest.iter().map(Smallest::document).collect();
+        counts.extend((skipped_count > 0).then(|| format!("{skipped_count} skipped")));
+        let verdicts: BTreeMap<&str, usize> =
+            all_verdicts.iter().map(|verdict| (verdict.as_str(), count(*verdict))).collect();
+        let shrunk: Vec<_> = self.shrunk_runs.iter().map(ShrunkRun::to_json).collect();
         let document = json!({
-            "runs": self.total, "verdicts": verdicts, "not_run": self.failures, "missing": missing, "shrunk": shrunk,
+            "runs": self.total, "verdicts": verdicts, "not_run": self.failures, "missing": skipped_count, "shrunk": shrunk,
         });
-        output::tell("runs", &document);
-        say("");
-        say(&format!("{}: {}", crate::report::count(self.total, "run"), counts.join(", ")));
+        output::emit_json("runs", &document);
+        print_info("");
+        print_info(&format!("{}: {}", crate::report::count(self.total, "run"), counts.join(", ")));
     }
 }
 
 /// What happened, why, and what cures it.
-fn story(Smallest { before, shrunk, .. }: &Smallest) {
-    let after = crate::shrink::Size::of(&shrunk.trial.case);
-    let change = after.change_from(before).map(|change| format!(", shrunk {change}")).unwrap_or_default();
-    say_finding(&format!("{}{change}:", shrunk.signature));
+fn print_failure(ShrunkRun { original_size: before, shrunk, .. }: &ShrunkRun) {
+    let after = crate::shrink::Size::from_plan(&shrunk.trial.case);
+    let change = after.describe_change_from(before).map(|change| format!(", shrunk {change}")).unwrap_or_default();
+    print_important(&format!("{}{change}:", shrunk.signature));
     print_summary(&shrunk.trial, shrunk.trial.results.evidence_of(&shrunk.signature));
 }
 
 /// Prints the top of the report. The checker's raw evidence follows only with `--verbose`.
 pub(super) fn print_summary(Trial { case, recording, results }: &Trial, evidence: Option<&Evidence>) {
     let report = Report { case, recording, results, replay: "", frequency: None };
-    say_finding(&report.heading());
-    report.summary().iter().for_each(|(label, line)| output::say_named(label, line));
+    print_important(&report.heading());
+    report.summary().iter().for_each(|(label, line)| output::print_labeled(label, line));
     match evidence {
-        Some(evidence) if output::is_verbose() => tell_evidence(evidence),
+        Some(evidence) if output::is_verbose() => print_evidence(evidence),
         // The steps of a crash or a protocol error quote the program's output, which the summary does not include.
         Some(evidence) if evidence.operations.is_empty() && case.settings().has_unstructured_logs => {
-            tell_steps(evidence);
+            print_steps(evidence);
         }
         _ => {}
     }
 }
 
-fn replay(case: &Case, folder: &Path) -> String {
-    if case.cannot_repeat() {
-        return format!("not available: {NO_REPLAY}");
+fn replay_command(case: &Case, dir: &Path) -> String {
+    if case.is_nondeterministic() {
+        return format!("not available: {NO_REPLAY_REASON}");
     }
-    Caller::here().replay(&folder.join("capsule.json"))
+    Launcher::current().replay_command(&dir.join("capsule.json"))
 }
 
 /// What to ask next.
-fn next(shown: &Finished, smallest: Option<&Smallest>) {
+fn print_next_steps(worst_run: &FinishedRun, smallest: Option<&ShrunkRun>) {
     // These commands take the latest run where none is named, and what came of it.
-    let is_usual = shown.folder.parent() == Some(Path::new(named_run::RUNS));
-    let is_latest = is_usual && capsule::point_latest(&shown.folder).is_ok();
-    let folder = smallest.map_or(&shown.folder, |smallest| &smallest.folder);
-    let run = if is_latest { String::new() } else { format!(" {}", folder.display()) };
-    let caller = Caller::here();
-    say(&format!("next    {}  # print the report in the terminal", caller.command(&format!("explain{run}"))));
-    let goes_on = match smallest {
+    let is_default_dir = worst_run.dir.parent() == Some(Path::new(run_path::DEFAULT_RUNS_DIR));
+    let is_latest = is_default_dir && capsule::point_latest(&worst_run.dir).is_ok();
+    let dir = smallest.map_or(&worst_run.dir, |smallest| &smallest.dir);
+    let run_arg = if is_latest { String::new() } else { format!(" {}", dir.display()) };
+    let caller = Launcher::current();
+    print_info(&format!(
+        "next    {}  # print the report in the terminal",
+        caller.command(&format!("explain{run_arg}"))
+    ));
+    let shrink_hint = match smallest {
         Some(smallest) if smallest.shrunk.is_minimal => return,
         Some(_) => "continue shrinking",
         None => "reduce the run to a minimal example",
     };
-    if !shown.case.cannot_repeat() {
-        say(&format!("        {}   # {goes_on}", caller.command(&format!("shrink{run}"))));
+    if !worst_run.case.is_nondeterministic() {
+        print_info(&format!("        {}   # {shrink_hint}", caller.command(&format!("shrink{run_arg}"))));
     }
 }

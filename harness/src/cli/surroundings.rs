@@ -13,57 +13,57 @@ use netsplit_processes::kept_to_processor;
 use tempfile::TempDir;
 
 /// Programs see a difference of less than a second only by luck.
-const LATER: Duration = Duration::from_millis(1100);
+const START_DELAY: Duration = Duration::from_millis(1100);
 
 /// What the disk has less room by.
-const FILLING_BYTES: usize = 32 << 20;
+const FILLER_BYTES: usize = 32 << 20;
 
 /// What another thread works and rests in turns.
-const TURN: Duration = Duration::from_millis(2);
+const LOAD_INTERVAL: Duration = Duration::from_millis(2);
 
 /// Other surroundings, until they are dropped.
-pub(super) struct Surroundings {
-    folder: TempDir,
-    is_over: Arc<AtomicBool>,
-    busy: Option<JoinHandle<()>>,
+pub(super) struct PerturbedHost {
+    temp_dir: TempDir,
+    stop_flag: Arc<AtomicBool>,
+    load_thread: Option<JoinHandle<()>>,
 }
 
-impl Surroundings {
-    /// Waits until the time is another one than at `began`, when the first run began on the first processor.
-    pub(super) fn other_than_at(began: Instant) -> io::Result<Surroundings> {
-        sleep(LATER.saturating_sub(began.elapsed()));
-        let folder = tempfile::Builder::new().prefix("netsplit-second-run-of-determinism-check-").tempdir()?;
-        fs::write(folder.path().join("filling"), vec![1; FILLING_BYTES])?;
-        let is_over = Arc::new(AtomicBool::new(false));
-        let ends = is_over.clone();
-        let busy = kept_to_processor(1, || thread::spawn(move || be_busy(&ends)));
-        Ok(Surroundings { folder, is_over, busy: Some(busy) })
+impl PerturbedHost {
+    /// Waits until the time is another one than at `first_run_start`, when the first run began on the first processor.
+    pub(super) fn start_after(first_run_start: Instant) -> io::Result<PerturbedHost> {
+        sleep(START_DELAY.saturating_sub(first_run_start.elapsed()));
+        let temp_dir = tempfile::Builder::new().prefix("netsplit-second-run-of-determinism-check-").tempdir()?;
+        fs::write(temp_dir.path().join("filling"), vec![1; FILLER_BYTES])?;
+        let stop_flag = Arc::new(AtomicBool::new(false));
+        let thread_stop_flag = stop_flag.clone();
+        let load_thread = kept_to_processor(1, || thread::spawn(move || generate_load(&thread_stop_flag)));
+        Ok(PerturbedHost { temp_dir, stop_flag, load_thread: Some(load_thread) })
     }
 
     /// Where programs that are started here put their temporary files.
-    pub(super) fn folder(&self) -> &Path {
-        self.folder.path()
+    pub(super) fn temp_dir(&self) -> &Path {
+        self.temp_dir.path()
     }
 }
 
-impl Drop for Surroundings {
+impl Drop for PerturbedHost {
     fn drop(&mut self) {
-        self.is_over.store(true, Ordering::Relaxed);
-        if let Some(busy) = self.busy.take() {
+        self.stop_flag.store(true, Ordering::Relaxed);
+        if let Some(load_thread) = self.load_thread.take() {
             // It has no way to panic that matters now.
-            let _ = busy.join();
+            let _ = load_thread.join();
         }
     }
 }
 
 /// Works and rests in turns, until it is over.
 #[expect(clippy::disallowed_methods, reason = "this thread runs no simulation")]
-fn be_busy(is_over: &AtomicBool) {
-    while !is_over.load(Ordering::Relaxed) {
-        let began = Instant::now();
-        while began.elapsed() < TURN {
+fn generate_load(stop_flag: &AtomicBool) {
+    while !stop_flag.load(Ordering::Relaxed) {
+        let spin_start = Instant::now();
+        while spin_start.elapsed() < LOAD_INTERVAL {
             std::hint::spin_loop();
         }
-        sleep(TURN);
+        sleep(LOAD_INTERVAL);
     }
 }

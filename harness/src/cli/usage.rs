@@ -7,82 +7,86 @@ use clap::error::{ContextKind, ErrorKind};
 use console::strip_ansi_codes;
 use textwrap::{Options, WordSplitter, fill};
 
-use super::WRONG_USE;
-use super::output::{USUAL_COLUMNS, columns, print, warn};
+use super::EXIT_USAGE;
+use super::output::{DEFAULT_COLUMNS, print, terminal_width, warn};
 
 /// What clap has to say in place of a command: the help that was asked for, or that the arguments are wrong.
-pub(super) fn answer(error: &clap::Error, command: &Command) -> ExitCode {
+pub(super) fn report_parse_error(error: &clap::Error, command: &Command) -> ExitCode {
     if !error.use_stderr() {
         let help = error.render();
         let help = if console::colors_enabled() { help.ansi().to_string() } else { help.to_string() };
-        print(&fitted(&help, columns().unwrap_or(USUAL_COLUMNS)));
+        print(&wrap_help(&help, terminal_width().unwrap_or(DEFAULT_COLUMNS)));
         return ExitCode::SUCCESS;
     }
     if error.kind() == ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand {
-        let _closed = error.print();
+        let _print_result = error.print();
     } else {
-        let words = std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned());
-        warn(&refusal(error, command, words));
+        let args = std::env::args_os().skip(1).map(|arg| arg.to_string_lossy().into_owned());
+        warn(&format_usage_error(error, command, args));
     }
-    ExitCode::from(WRONG_USE)
+    ExitCode::from(EXIT_USAGE)
 }
 
 /// The least room that the last column of a line is given.
-const ROOM: usize = 30;
+const MIN_DESCRIPTION_WIDTH: usize = 30;
 
 /// Help as wide as a terminal: clap writes every description as one line, however long.
-fn fitted(help: &str, columns: usize) -> String {
-    let columns = columns.clamp(2 * ROOM, 110);
+fn wrap_help(help: &str, columns: usize) -> String {
+    let columns = columns.clamp(2 * MIN_DESCRIPTION_WIDTH, 110);
     let line = |line: &str| {
-        let hang = " ".repeat(last_column(&strip_ansi_codes(line), columns));
-        let options = Options::new(columns).subsequent_indent(&hang);
+        let indent = " ".repeat(hanging_indent(&strip_ansi_codes(line), columns));
+        let options = Options::new(columns).subsequent_indent(&indent);
         fill(line, options.break_words(false).word_splitter(WordSplitter::NoHyphenation))
     };
     help.trim_end().lines().map(line).collect::<Vec<_>>().join("\n")
 }
 
 /// Where what a line says of its first words begins, if there is room for it; else a little behind the line's own beginning.
-fn last_column(line: &str, columns: usize) -> usize {
-    let begin = line.len() - line.trim_start().len();
-    let Some(gap) = line[begin..].find("  ") else { return begin };
-    let rest = &line[begin + gap..];
-    let column = begin + gap + rest.len() - rest.trim_start().len();
-    if column + ROOM <= columns { column } else { begin + 4 }
+fn hanging_indent(line: &str, columns: usize) -> usize {
+    let line_indent = line.len() - line.trim_start().len();
+    let Some(gap) = line[line_indent..].find("  ") else { return line_indent };
+    let rest = &line[line_indent + gap..];
+    let column = line_indent + gap + rest.len() - rest.trim_start().len();
+    if column + MIN_DESCRIPTION_WIDTH <= columns { column } else { line_indent + 4 }
 }
 
-/// The line, for `words` that `command` does not take.
-fn refusal(error: &clap::Error, command: &Command, words: impl Iterator<Item = String>) -> String {
-    let (mut of, mut named) = (String::new(), command);
-    for word in words {
-        if let Some(one) = named.find_subcommand(&word) {
-            (of, named) = (format!("{of} {word}"), one);
+/// The line, for `args` that `command` does not take.
+fn format_usage_error(error: &clap::Error, command: &Command, args: impl Iterator<Item = String>) -> String {
+    let (mut subcommand_path, mut current_command) = (String::new(), command);
+    for arg in args {
+        if let Some(subcommand) = current_command.find_subcommand(&arg) {
+            (subcommand_path, current_command) = (format!("{subcommand_path} {arg}"), subcommand);
         }
     }
-    let invalid = |kind| error.get(kind).map(ToString::to_string).unwrap_or_default();
-    let what = match error.kind() {
+    let context_value = |kind| error.get(kind).map(ToString::to_string).unwrap_or_default();
+    let message = match error.kind() {
         // clap would name every command here, hidden ones too.
         ErrorKind::MissingSubcommand => "missing command".to_owned(),
-        ErrorKind::InvalidSubcommand => unknown_command(&invalid(ContextKind::InvalidSubcommand), named),
-        ErrorKind::UnknownArgument => unknown_argument(&invalid(ContextKind::InvalidArg), [named, command]),
-        _ => what(&error.render().to_string()),
+        ErrorKind::InvalidSubcommand => {
+            unknown_command(&context_value(ContextKind::InvalidSubcommand), current_command)
+        }
+        ErrorKind::UnknownArgument => {
+            unknown_argument(&context_value(ContextKind::InvalidArg), [current_command, command])
+        }
+        _ => summarize_clap_error(&error.render().to_string()),
     };
-    format!("{what}; see `{}{of} --help`", command.get_name())
+    format!("{message}; see `{}{subcommand_path} --help`", command.get_name())
 }
 
-fn unknown_command(typed: &str, parent: &Command) -> String {
+fn unknown_command(input: &str, parent: &Command) -> String {
     let visible = parent.get_subcommands().filter(|command| !command.is_hide_set());
     let spellings = visible.flat_map(|command| {
         let name = command.get_name();
         command.get_all_aliases().chain([name]).map(move |spelling| (spelling, name))
     });
-    let suggestion = closest(typed, spellings).map(|name| format!(" (did you mean `{name}`?)"));
-    format!("unknown command `{}`{}", typed.escape_debug(), suggestion.unwrap_or_default())
+    let suggestion = closest(input, spellings).map(|name| format!(" (did you mean `{name}`?)"));
+    format!("unknown command `{}`{}", input.escape_debug(), suggestion.unwrap_or_default())
 }
 
 /// Describes an argument that `commands` (the subcommand and the root command) do not accept.
-fn unknown_argument(typed: &str, commands: [&Command; 2]) -> String {
-    if !typed.starts_with('-') {
-        return format!("unexpected argument `{}`", typed.escape_debug());
+fn unknown_argument(input: &str, commands: [&Command; 2]) -> String {
+    if !input.starts_with('-') {
+        return format!("unexpected argument `{}`", input.escape_debug());
     }
     let options = commands.into_iter().flat_map(Command::get_arguments);
     let spellings = options.filter_map(|option| Some((option, option.get_long()?))).flat_map(|(option, name)| {
@@ -90,32 +94,34 @@ fn unknown_argument(typed: &str, commands: [&Command; 2]) -> String {
         aliases.into_iter().chain([name]).map(move |spelling| (spelling, name))
     });
     let suggestion =
-        closest(typed.trim_start_matches('-'), spellings).map(|name| format!(" (did you mean `--{name}`?)"));
-    format!("unknown option `{}`{}", typed.escape_debug(), suggestion.unwrap_or_default())
+        closest(input.trim_start_matches('-'), spellings).map(|name| format!(" (did you mean `--{name}`?)"));
+    format!("unknown option `{}`{}", input.escape_debug(), suggestion.unwrap_or_default())
 }
 
-/// Returns the name that `typed` abbreviates or misspells, given pairs of an accepted spelling and its preferred name.
+/// Returns the name that `input` abbreviates or misspells, given pairs of an accepted spelling and its preferred name.
 ///
 /// clap's own similarity measure also matches unrelated words, such as `compare` and `completions`.
-fn closest<'a>(typed: &str, spellings: impl Iterator<Item = (&'a str, &'a str)>) -> Option<&'a str> {
-    let length = typed.chars().count();
+fn closest<'a>(input: &str, spellings: impl Iterator<Item = (&'a str, &'a str)>) -> Option<&'a str> {
+    let length = input.chars().count();
     let max_edits = match length {
         ..=1 => 0,
         2..=7 => 1,
         _ => 2,
     };
     let candidates = spellings.filter_map(|(spelling, name)| {
-        let edits = strsim::damerau_levenshtein(typed, spelling);
-        (edits <= max_edits || (length >= 3 && spelling.starts_with(typed))).then_some((edits, name))
+        let edits = strsim::damerau_levenshtein(input, spelling);
+        (edits <= max_edits || (length >= 3 && spelling.starts_with(input))).then_some((edits, name))
     });
     candidates.min().map(|(_, name)| name)
 }
 
 /// What clap says is wrong, without the paragraphs on how the command is used.
-fn what(text: &str) -> String {
+fn summarize_clap_error(text: &str) -> String {
     let paragraphs = text.trim_start_matches("error: ").split("\n\n");
-    let said = paragraphs.take_while(|part| !part.starts_with("Usage:") && !part.starts_with("For more information"));
-    let lines: Vec<&str> = said.flat_map(str::lines).map(str::trim).filter(|line| !line.is_empty()).collect();
+    let error_paragraphs =
+        paragraphs.take_while(|part| !part.starts_with("Usage:") && !part.starts_with("For more information"));
+    let lines: Vec<&str> =
+        error_paragraphs.flat_map(str::lines).map(str::trim).filter(|line| !line.is_empty()).collect();
     lines.join(" ").replace(" tip: ", "; ")
 }
 
@@ -126,26 +132,26 @@ mod tests {
     use crate::cli::Arguments;
 
     /// What is said of wrong arguments.
-    fn said(words: &str) -> String {
-        let words = || format!("netsplit {words}").split(' ').map(str::to_owned).collect::<Vec<_>>();
+    fn error_message(args: &str) -> String {
+        let args = || format!("netsplit {args}").split(' ').map(str::to_owned).collect::<Vec<_>>();
         let command = Arguments::command();
-        let error = command.clone().try_get_matches_from(words()).expect_err("the arguments are invalid");
-        super::refusal(&error, &command, words().into_iter().skip(1))
+        let error = command.clone().try_get_matches_from(args()).expect_err("the arguments are invalid");
+        super::format_usage_error(&error, &command, args().into_iter().skip(1))
     }
 
     #[test]
     fn help_fits_the_terminal_and_keeps_its_columns() {
         let help = "Usage: netsplit\n\n      --out <DIR>  Output directory. Each run gets its own subdirectory\n";
         let expected = "Usage: netsplit\n\n      --out <DIR>  Output directory. Each run gets its own\n                   subdirectory";
-        assert_eq!(super::fitted(help, 60), expected);
+        assert_eq!(super::wrap_help(help, 60), expected);
         let help = Arguments::command().render_long_help().ansi().to_string();
-        let widest = super::fitted(&help, 80).lines().map(console::measure_text_width).max();
+        let widest = super::wrap_help(&help, 80).lines().map(console::measure_text_width).max();
         assert!(widest <= Some(80), "{widest:?}");
     }
 
     #[test]
-    fn a_wrong_argument_is_told_in_one_line_with_what_was_meant() {
-        for (words, expected) in [
+    fn usage_errors_are_one_line_with_a_suggestion() {
+        for (args, expected) in [
             ("run --systm raft", "unknown option `--systm` (did you mean `--system`?); see `netsplit run --help`"),
             ("run --clustr a", "unknown option `--clustr` (did you mean `--config`?); see `netsplit run --help`"),
             ("run --verbos", "unknown option `--verbos` (did you mean `--verbose`?); see `netsplit run --help`"),
@@ -163,9 +169,9 @@ mod tests {
                 "invalid value '0' for '--rate <RATE>': expected a positive number up to 100000; see `netsplit maelstrom test --help`",
             ),
         ] {
-            assert_eq!(said(words), expected);
+            assert_eq!(error_message(args), expected);
         }
-        let description = said("list system");
+        let description = error_message("list system");
         assert!(description.contains("systems, workloads") && !description.contains('\n'), "{description}");
     }
 }

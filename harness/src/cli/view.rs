@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use super::{Failure, say};
+use super::{CliError, print_info};
 use crate::browse::serve;
 
 /// Arguments of `view`.
@@ -17,27 +17,26 @@ pub(super) struct Arguments {
 }
 
 /// Serves until it is interrupted.
-pub(super) fn view(arguments: &Arguments) -> Result<u8, Failure> {
-    let folder = &arguments.folder;
-    if !folder.is_dir() {
+pub(super) fn view(arguments: &Arguments) -> Result<u8, CliError> {
+    let dir = &arguments.folder;
+    if !dir.is_dir() {
         let description = format!(
             "{} is not a directory; pass a results directory, or create one with `netsplit run`",
-            folder.display()
+            dir.display()
         );
-        return Err(Failure::wrong_use(description));
+        return Err(CliError::usage(description));
     }
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(Failure::harness)?;
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(CliError::internal)?;
     runtime.block_on(async {
         let port = arguments.port;
-        let taken = |error| {
-            Failure::wrong_use(format!("cannot listen on port {port}: {error}; use --port 0 to pick a free port"))
-        };
-        let (listener, address) = serve::listen(port).await.map_err(taken)?;
-        say(&format!(
+        let listen_error =
+            |error| CliError::usage(format!("cannot listen on port {port}: {error}; use --port 0 to pick a free port"));
+        let (listener, address) = serve::listen(port).await.map_err(listen_error)?;
+        print_info(&format!(
             "Serving {} at http://{address}/ (local connections only). Press Ctrl-C to stop.",
-            folder.display()
+            dir.display()
         ));
-        serve::serve(listener, folder.clone()).await.map_err(Failure::harness)
+        serve::serve(listener, dir.clone()).await.map_err(CliError::internal)
     })?;
     Ok(0)
 }

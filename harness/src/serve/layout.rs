@@ -4,23 +4,25 @@
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::sync::Arc;
 
+#[doc(hidden)]
+pub use crate::compat::in_serve_layout::*;
 use netsplit_systems::net::AddressBook;
 use netsplit_systems::node::{HTTP_PORT, PEER_PORT, REDIS, REDIS_PORT};
 
 /// A node's port for its peers is its port for its clients plus this; more nodes than that would run into one another.
-const TO_PEERS: u16 = 100;
+const PEER_PORT_OFFSET: u16 = 100;
 
 /// The most nodes of a cluster.
-pub const MOST_NODES: u16 = TO_PEERS;
+pub const MAX_NODES: u16 = PEER_PORT_OFFSET;
 
 /// How often free ports are looked for.
-const ATTEMPTS: usize = 100;
+const MAX_ATTEMPTS: usize = 100;
 
 /// Why there is no place for a cluster.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum NoPlace {
+pub enum LayoutError {
     /// The number of nodes.
-    #[error("--nodes must be between 1 and {MOST_NODES}, not {0}")]
+    #[error("--nodes must be between 1 and {MAX_NODES}, not {0}")]
     Nodes(u16),
     /// The last port would be beyond 65,535.
     #[error("{nodes} nodes starting at port {first_port} would need ports above 65535; choose a lower --port")]
@@ -50,43 +52,43 @@ pub struct Layout {
 
 impl Layout {
     /// `nodes` nodes whose clients find them at `first_port` and the ports behind it.
-    pub fn new(nodes: u16, first_port: u16) -> Result<Layout, NoPlace> {
-        if !(1..=MOST_NODES).contains(&nodes) {
-            return Err(NoPlace::Nodes(nodes));
+    pub fn new(nodes: u16, first_port: u16) -> Result<Layout, LayoutError> {
+        if !(1..=MAX_NODES).contains(&nodes) {
+            return Err(LayoutError::Nodes(nodes));
         }
-        if first_port.checked_add(TO_PEERS + nodes).is_none() {
-            return Err(NoPlace::Ports { nodes, first_port });
+        if first_port.checked_add(PEER_PORT_OFFSET + nodes).is_none() {
+            return Err(LayoutError::Ports { nodes, first_port });
         }
         Ok(Layout { nodes, first_port, redis: None })
     }
 
     /// The same at ports that are free now.
-    pub fn free(nodes: u16) -> Result<Layout, NoPlace> {
-        let mut refused = NoPlace::Nodes(nodes);
-        for _ in 0..ATTEMPTS {
-            let found = free_port()
-                .map_err(|error| NoPlace::Taken { port: 0, reason: error.to_string() })
+    pub fn on_free_ports(nodes: u16) -> Result<Layout, LayoutError> {
+        let mut last_error = LayoutError::Nodes(nodes);
+        for _ in 0..MAX_ATTEMPTS {
+            let attempt = free_port()
+                .map_err(|error| LayoutError::Taken { port: 0, reason: error.to_string() })
                 .and_then(|port| Layout::new(nodes, port))
-                .and_then(|layout| layout.must_be_free().map(|()| layout));
-            match found {
+                .and_then(|layout| layout.check_ports_free().map(|()| layout));
+            match attempt {
                 Ok(layout) => return Ok(layout),
-                Err(error) => refused = error,
+                Err(error) => last_error = error,
             }
         }
-        Err(refused)
+        Err(last_error)
     }
 
     /// The same nodes, standing on the Redis at this address.
     #[must_use]
-    pub fn on(self, redis: Option<SocketAddr>) -> Layout {
+    pub fn with_redis(self, redis: Option<SocketAddr>) -> Layout {
         Layout { redis, ..self }
     }
 
     /// An `Err` names a port that somebody listens on.
-    pub fn must_be_free(&self) -> Result<(), NoPlace> {
-        for port in self.names().iter().flat_map(|name| [self.clients_of(name), self.peers_of(name)]) {
+    pub fn check_ports_free(&self) -> Result<(), LayoutError> {
+        for port in self.names().iter().flat_map(|name| [self.client_addr(name), self.peer_addr(name)]) {
             TcpListener::bind(port)
-                .map_err(|error| NoPlace::Taken { port: port.port(), reason: error.kind().to_string() })?;
+                .map_err(|error| LayoutError::Taken { port: port.port(), reason: error.kind().to_string() })?;
         }
         Ok(())
     }
@@ -107,27 +109,27 @@ impl Layout {
     }
 
     /// Where clients find a node of this cluster.
-    pub fn clients_of(&self, node: &str) -> SocketAddr {
-        loopback(self.first_port + place(node))
+    pub fn client_addr(&self, node: &str) -> SocketAddr {
+        loopback(self.first_port + node_index(node))
     }
 
-    fn peers_of(&self, node: &str) -> SocketAddr {
-        loopback(self.first_port + TO_PEERS + place(node))
+    fn peer_addr(&self, node: &str) -> SocketAddr {
+        loopback(self.first_port + PEER_PORT_OFFSET + node_index(node))
     }
 
     /// The addresses, as a node's network wants them.
-    pub fn book(&self) -> AddressBook {
+    pub fn address_book(&self) -> AddressBook {
         let mut book = AddressBook::new();
         for name in self.names() {
-            book.insert((name.clone(), HTTP_PORT), self.clients_of(&name));
-            book.insert((name.clone(), PEER_PORT), self.peers_of(&name));
+            book.insert((name.clone(), HTTP_PORT), self.client_addr(&name));
+            book.insert((name.clone(), PEER_PORT), self.peer_addr(&name));
         }
         book.extend(self.redis.map(|redis| ((REDIS.into(), REDIS_PORT), redis)));
         book
     }
 }
 
-fn place(node: &str) -> u16 {
+fn node_index(node: &str) -> u16 {
     let number: u16 = node.trim_start_matches('n').parse().expect("the names are n1, n2, …");
     number - 1
 }
@@ -146,20 +148,20 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_port_of_a_cluster_is_another() {
-        let layout = Layout::new(MOST_NODES, 8001).unwrap();
-        let ports: std::collections::BTreeSet<SocketAddr> = layout.book().into_values().collect();
-        assert_eq!(ports.len(), 2 * usize::from(MOST_NODES));
-        assert_eq!(layout.clients_of("n3"), "127.0.0.1:8003".parse().unwrap());
+    fn all_ports_are_distinct() {
+        let layout = Layout::new(MAX_NODES, 8001).unwrap();
+        let ports: std::collections::BTreeSet<SocketAddr> = layout.address_book().into_values().collect();
+        assert_eq!(ports.len(), 2 * usize::from(MAX_NODES));
+        assert_eq!(layout.client_addr("n3"), "127.0.0.1:8003".parse().unwrap());
     }
 
     #[test]
-    fn ports_that_are_too_high_or_taken_are_named() {
-        assert_eq!(Layout::new(3, 65_500).unwrap_err(), NoPlace::Ports { nodes: 3, first_port: 65_500 });
-        assert_eq!(Layout::new(0, 8001).unwrap_err(), NoPlace::Nodes(0));
-        let layout = Layout::free(3).unwrap();
-        let _taken = TcpListener::bind(layout.peers_of("n2")).unwrap();
-        let refused = layout.must_be_free().unwrap_err();
-        assert!(matches!(refused, NoPlace::Taken { port, .. } if port == layout.peers_of("n2").port()), "{refused}");
+    fn reports_out_of_range_and_occupied_ports() {
+        assert_eq!(Layout::new(3, 65_500).unwrap_err(), LayoutError::Ports { nodes: 3, first_port: 65_500 });
+        assert_eq!(Layout::new(0, 8001).unwrap_err(), LayoutError::Nodes(0));
+        let layout = Layout::on_free_ports(3).unwrap();
+        let _listener = TcpListener::bind(layout.peer_addr("n2")).unwrap();
+        let error = layout.check_ports_free().unwrap_err();
+        assert!(matches!(error, LayoutError::Taken { port, .. } if port == layout.peer_addr("n2").port()), "{error}");
     }
 }

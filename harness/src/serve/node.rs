@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use netsplit_systems::clock::Clock;
-use netsplit_systems::dice::dice;
+use netsplit_systems::dice::labeled_rng;
 use netsplit_systems::disk::Disk;
 use netsplit_systems::net::Net;
 use netsplit_systems::node::Node;
@@ -16,14 +16,16 @@ use netsplit_systems::system::System;
 use tokio::runtime::Builder;
 use tokio::task::LocalSet;
 
-use super::folder::Folder;
+use super::folder::DirectoryDisk;
 use super::layout::Layout;
 use super::requests;
+#[doc(hidden)]
+pub use crate::compat::in_serve_node::*;
 use crate::simulate::panics;
 
 /// Why a node ended, or never began.
 #[derive(Debug, thiserror::Error)]
-pub enum Ended {
+pub enum NodeError {
     /// Its folder.
     #[error("{}: {source}", folder.display())]
     Folder {
@@ -40,41 +42,43 @@ pub enum Ended {
     Node(String),
 }
 
-/// Runs the node `name` of a cluster until `stop`, with its files in `folder`. A panic in any of its tasks ends it.
+/// Runs the node `name` of a cluster until `stop`, with its files in `dir`. A panic in any of its tasks ends it.
 pub fn run(
     system: &System,
     name: &Arc<str>,
     cluster: &Layout,
     cookie: &str,
-    folder: &Path,
+    dir: &Path,
     stop: impl Future<Output = ()>,
-) -> Result<(), Ended> {
-    let disk = Folder::open(folder).map_err(|source| Ended::Folder { folder: folder.to_owned(), source })?;
+) -> Result<(), NodeError> {
+    let disk = DirectoryDisk::open(dir).map_err(|source| NodeError::Folder { folder: dir.to_owned(), source })?;
     let node = Node {
         id: name.clone(),
         peers: cluster.names().into_iter().filter(|peer| peer != name).collect(),
         cookie: cookie.into(),
-        rng: dice(entropy(), name),
-        disk: Disk::on(Arc::new(disk)),
-        clock: Clock::reading(unix_time),
-        net: Net::real(name.clone(), Arc::new(cluster.book())).with_page(&requests::page(system, name, cluster)),
+        rng: labeled_rng(entropy(), name),
+        disk: Disk::new(Arc::new(disk)),
+        clock: Clock::from_time_source(unix_time),
+        net: Net::real(name.clone(), Arc::new(cluster.address_book()))
+            .with_page(&requests::landing_page(system, name, cluster)),
         board: InvariantMonitor::default(),
     };
-    let runtime = Builder::new_current_thread().enable_all().build().map_err(Ended::Runtime)?;
+    let runtime = Builder::new_current_thread().enable_all().build().map_err(NodeError::Runtime)?;
     let tasks = LocalSet::new();
-    let lives = tasks.run_until(async {
+    let node_future = tasks.run_until(async {
         tokio::select! {
             biased;
             () = stop => Ok(()),
             // A node that goes on without one of its tasks would be neither dead nor right.
-            () = panics::any() => Ok(()),
-            ended = (system.start)(node) => {
-                Err(Ended::Node(ended.err().map_or_else(|| "the node's main task returned".to_owned(), |error| error.to_string())))
+            () = panics::wait_for_panic() => Ok(()),
+            result = (system.start)(node) => {
+                Err(NodeError::Node(result.err().map_or_else(|| "the node's main task returned".to_owned(), |error| error.to_string())))
             }
         }
     });
-    panics::caught(|| Ok(runtime.block_on(lives)))
-        .unwrap_or_else(|panicked| Err(Ended::Node(format!("panic: {} at {}", panicked.message, panicked.location))))
+    panics::catch(|| Ok(runtime.block_on(node_future))).unwrap_or_else(|panic_info| {
+        Err(NodeError::Node(format!("panic: {} at {}", panic_info.message, panic_info.location)))
+    })
 }
 
 /// A number that nobody knows before: the standard library seeds its hash maps from the operating system.

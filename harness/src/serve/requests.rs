@@ -5,26 +5,26 @@ use netsplit_systems::system::{Offer, System};
 use super::layout::Layout;
 
 /// `curl` lines, to be tried one after the other.
-pub(crate) fn requests(system: &System, layout: &Layout) -> Vec<String> {
+pub(crate) fn example_requests(system: &System, layout: &Layout) -> Vec<String> {
     let names = layout.names();
-    let mut at = names.iter().map(|name| format!("http://{}", layout.clients_of(name))).cycle();
-    let mut next = || at.next().expect("a cluster has a node");
+    let mut urls = names.iter().map(|name| format!("http://{}", layout.client_addr(name))).cycle();
+    let mut next_url = || urls.next().expect("a cluster has a node");
     let mut lines = Vec::new();
-    for (_, templates) in REQUESTS.iter().filter(|(offer, _)| system.offers.contains(offer)) {
-        lines.extend(templates.iter().map(|template| template.replace("URL", &next())));
+    for (_, templates) in EXAMPLE_REQUESTS.iter().filter(|(offer, _)| system.offers.contains(offer)) {
+        lines.extend(templates.iter().map(|template| template.replace("URL", &next_url())));
     }
     lines
 }
 
 /// What a browser is shown that opens the address of a node.
-pub(super) fn page(system: &System, name: &str, layout: &Layout) -> String {
-    let requests = requests(system, layout).join("\n");
+pub(super) fn landing_page(system: &System, name: &str, layout: &Layout) -> String {
+    let requests = example_requests(system, layout).join("\n");
     format!("This is node {name} of `netsplit serve {}`. Try these requests from a shell:\n\n{requests}\n", system.name)
 }
 
 /// What can be asked of whoever offers it, in an order that makes sense. (How to ask for what a user's own system offers, only
 /// the user knows.)
-const REQUESTS: &[(Offer, &[&str])] = &[
+const EXAMPLE_REQUESTS: &[(Offer, &[&str])] = &[
     (Offer::Links, &["curl -i -d url=https://example.com URL/", "curl -i URL/UNCc6Q"]),
     (Offer::Retarget, &["curl -i -X PUT -d url=https://keathley.io URL/UNCc6Q"]),
     (
@@ -54,10 +54,10 @@ mod tests {
     use crate::registry::SYSTEMS;
 
     #[test]
-    fn every_system_has_something_to_try() {
+    fn every_system_has_example_requests() {
         let layout = Layout::new(3, 8001).unwrap();
         for system in SYSTEMS {
-            let lines = requests(system, &layout);
+            let lines = example_requests(system, &layout);
             assert!(
                 lines.len() > 1 && lines.iter().all(|line| line.contains("http://127.0.0.1:800")),
                 "{}",

@@ -73,5 +73,7 @@
 //! a function of its seed as far as the system's own code lets it be.
 
 #[doc(hidden)]
+pub use crate::compat::in_direct::*;
+#[doc(hidden)]
 pub use netsplit_core::simulate::direct::*;
-pub use netsplit_core::simulate::direct::{Client, Driven, HistoryWriter, NotDriven, Trouble, drive};
+pub use netsplit_core::simulate::direct::{Client, DriveError, DriveOutcome, FaultConfig, HistoryWriter, drive};

@@ -18,7 +18,8 @@ use netsplit_checker::Evidence;
 use netsplit_runtime::system::System;
 use netsplit_workloads::Workload;
 
-use netsplit_core::again::Caller;
+#[doc(hidden)]
+pub use crate::compat::in_explore::*;
 use netsplit_core::capsule::{self, Capsule};
 use netsplit_core::judge::Overall;
 use netsplit_core::judge::hint::hint;
@@ -28,9 +29,10 @@ use netsplit_core::plan::Config;
 use netsplit_core::plan::case::Case;
 use netsplit_core::plan::seeds;
 use netsplit_core::registry::Registry;
-use netsplit_core::regressions::{self, Kept};
+use netsplit_core::regressions::{self, RegressionStatus};
+use netsplit_core::rerun_command::Launcher;
 use netsplit_core::shrink::{Options, Size, limits, shrink_within, work};
-use netsplit_core::untrusted::escaped;
+use netsplit_core::untrusted::escape_for_terminal;
 
 /// Creates a test of `system`. By default it runs seeds 0 to 9 with five nodes and ten clients, for 30 simulated seconds each, under
 /// partitions and crashes.
@@ -48,15 +50,15 @@ use netsplit_core::untrusted::escaped;
 /// assert!(found.folder.join("capsule.json").is_file());
 /// ```
 pub fn test(system: &'static System) -> Exploration {
-    let registry = Registry::of(std::slice::from_ref(system));
+    let registry = Registry::new(std::slice::from_ref(system));
     let workload = registry.workload_for(system).map(|workload| workload.name.to_owned());
     Exploration {
         config: Config { system: system.name.into(), workload: workload.unwrap_or_default(), ..Config::default() },
         registry,
         seeds: 0..10,
         budget: None,
-        out: target().join("netsplit"),
-        regressions: crate_folder().join(regressions::FOLDER),
+        out_dir: target_dir().join("netsplit"),
+        regressions_dir: crate_dir().join(regressions::DEFAULT_DIR),
     }
 }
 
@@ -68,15 +70,15 @@ pub struct Exploration {
     registry: Registry,
     seeds: Range<u64>,
     budget: Option<Duration>,
-    out: PathBuf,
-    regressions: PathBuf,
+    out_dir: PathBuf,
+    regressions_dir: PathBuf,
 }
 
 impl Exploration {
     /// Sets the workload. The default is the first built-in workload that the system supports.
     pub fn workload(mut self, workload: &'static Workload) -> Exploration {
         self.config.workload = workload.name.into();
-        self.registry = self.registry.with_only(workload);
+        self.registry = self.registry.with_only_workload(workload);
         self
     }
 
@@ -125,73 +127,83 @@ impl Exploration {
     }
 
     /// Sets the directory for failing runs. The default is `netsplit/` in Cargo's target directory.
-    pub fn out(mut self, folder: impl Into<PathBuf>) -> Exploration {
-        self.out = folder.into();
+    pub fn out(mut self, dir: impl Into<PathBuf>) -> Exploration {
+        self.out_dir = dir.into();
         self
     }
 
     /// Sets the directory of the regression tests. The default is `netsplit-regressions/` next to the crate's `Cargo.toml`.
-    pub fn regressions(mut self, folder: impl Into<PathBuf>) -> Exploration {
-        self.regressions = folder.into();
+    pub fn regressions(mut self, dir: impl Into<PathBuf>) -> Exploration {
+        self.regressions_dir = dir.into();
         self
     }
 
     /// Runs the test. Panics if a run fails, or if every run is vacuous.
     #[track_caller]
     pub fn run(self) {
-        let explored = self.explore();
-        if let Some(found) = explored.found {
-            panic!("{found}");
+        let result = self.explore();
+        if let Some(failure) = result.found {
+            panic!("{failure}");
         }
-        assert!(explored.valid > 0, "every run was inconclusive: {}", escaped(&explored.empty.unwrap_or_default()));
+        assert!(
+            result.valid > 0,
+            "every run was inconclusive: {}",
+            escape_for_terminal(&result.empty.unwrap_or_default())
+        );
     }
 
     /// Replays the regression tests, then runs the seeds until one fails, and returns the outcome. Panics if a setting is invalid, a
     /// regression test cannot run, a file cannot be written, or two runs of the same plan differ.
     #[track_caller]
-    pub fn explore(self) -> Explored {
-        let variable = |name: &str| std::env::var(name).ok();
-        if let Some(capsule) = variable("NETSPLIT_REPLAY") {
+    pub fn explore(self) -> ExplorationResult {
+        let env_var = |name: &str| std::env::var(name).ok();
+        if let Some(capsule) = env_var("NETSPLIT_REPLAY") {
             return self.replay(&PathBuf::from(capsule));
         }
-        let asked = seeds::asked(self.seeds.clone(), variable("NETSPLIT_SEED"), variable("NETSPLIT_SEEDS"));
-        let mut explored = Explored::default();
-        if variable("NETSPLIT_SEED").is_none() {
-            explored.found = self.kept();
+        let selected_seeds =
+            seeds::from_env_values(self.seeds.clone(), env_var("NETSPLIT_SEED"), env_var("NETSPLIT_SEEDS"));
+        let mut result = ExplorationResult::default();
+        if env_var("NETSPLIT_SEED").is_none() {
+            result.found = self.run_regression_tests();
         }
-        if explored.found.is_some() {
-            return explored;
+        if result.found.is_some() {
+            return result;
         }
-        for seed in asked.unwrap_or_else(|error| panic!("{error}")) {
-            let case = Case::draw(seed, &self.config, &self.registry).unwrap_or_else(|error| panic!("{error}"));
-            if explored.takes(trial(case), |trial, signature| self.keep(trial, signature)) {
+        for seed in selected_seeds.unwrap_or_else(|error| panic!("{error}")) {
+            let case = Case::generate(seed, &self.config, &self.registry).unwrap_or_else(|error| panic!("{error}"));
+            if result.record_run(run_case(case), |trial, signature| self.shrink_and_store(trial, signature)) {
                 break;
             }
         }
-        explored
+        result
     }
 
     /// The first kept bug of this system and workload that shows again. What else there is to say of a capsule is printed.
     #[track_caller]
-    fn kept(&self) -> Option<Found> {
-        let files = regressions::capsules(&self.regressions);
-        let files = files.unwrap_or_else(|error| panic!("cannot read {}: {error}", self.regressions.display()));
-        let own = (self.config.system.clone(), self.config.workload.clone());
-        for file in files.iter().filter(|file| capsule::names(file).as_ref() == Some(&own)) {
-            let refused = |error: &dyn fmt::Display| -> ! {
+    fn run_regression_tests(&self) -> Option<TestFailure> {
+        let files = regressions::list_capsules(&self.regressions_dir);
+        let files = files.unwrap_or_else(|error| panic!("cannot read {}: {error}", self.regressions_dir.display()));
+        let system_and_workload = (self.config.system.clone(), self.config.workload.clone());
+        for file in
+            files.iter().filter(|file| capsule::read_system_and_workload(file).as_ref() == Some(&system_and_workload))
+        {
+            let fail = |error: &dyn fmt::Display| -> ! {
                 panic!("cannot run the regression test {}: {error}", file.display())
             };
-            let (capsule, case) = Capsule::read(file, &self.registry).unwrap_or_else(|error| refused(&error));
-            let replayed =
-                regressions::replayed(&capsule, &case, cores(), &|| ()).unwrap_or_else(|error| refused(&error));
-            let why = format!("{}: {}", file.display(), replayed.why(file));
-            match (replayed.kept, replayed.shown) {
+            let (capsule, case) = Capsule::read(file, &self.registry).unwrap_or_else(|error| fail(&error));
+            let result = regressions::replay_with_variations(&capsule, &case, core_count(), &|| ())
+                .unwrap_or_else(|error| fail(&error));
+            let message = format!("{}: {}", file.display(), result.explain(file));
+            match (result.kept, result.shown) {
                 (_, Some((_, trial))) => {
-                    let signature = replayed.signature;
-                    return Some(Found { kept: Some(why), ..self.store(trial, signature, None) });
+                    let signature = result.signature;
+                    return Some(TestFailure {
+                        regression_message: Some(message),
+                        ..self.store(trial, signature, None)
+                    });
                 }
-                (Kept::Same, None) => {}
-                (_, None) => eprintln!("{}", escaped(&why)),
+                (RegressionStatus::Same, None) => {}
+                (_, None) => eprintln!("{}", escape_for_terminal(&message)),
             }
         }
         None
@@ -199,10 +211,10 @@ impl Exploration {
 
     /// Runs a capsule again; what it shows is stored as it is.
     #[track_caller]
-    fn replay(&self, path: &std::path::Path) -> Explored {
-        let read = Capsule::read(path, &self.registry);
-        let (capsule, case) = read.unwrap_or_else(|error| panic!("{}: {error}", path.display()));
-        let trial = self::trial(case);
+    fn replay(&self, path: &std::path::Path) -> ExplorationResult {
+        let read_result = Capsule::read(path, &self.registry);
+        let (capsule, case) = read_result.unwrap_or_else(|error| panic!("{}: {error}", path.display()));
+        let trial = self::run_case(case);
         let digest = &trial.results.digest;
         assert!(
             *digest == capsule.digest,
@@ -210,78 +222,89 @@ impl Exploration {
             path.display(),
             capsule.digest
         );
-        let mut explored = Explored::default();
-        explored.takes(trial, |trial, signature| self.store(trial, signature, None));
-        explored
+        let mut result = ExplorationResult::default();
+        result.record_run(trial, |trial, signature| self.store(trial, signature, None));
+        result
     }
 
     /// Shrinks and stores a finding.
-    fn keep(&self, trial: Trial, signature: Option<Signature>) -> Found {
+    fn shrink_and_store(&self, trial: Trial, signature: Option<Signature>) -> TestFailure {
         let Some(signature) = signature else { return self.store(trial, None, None) };
         let hint = hint(&trial.recording.history);
         let (budget, max_work) = limits(&trial.case, self.budget, Duration::from_secs(30), work::DEFAULT_LIMIT);
-        let options = Options { jobs: cores(), budget, stop: &|| false, progress: &|_, _| () };
-        let before = Size::of(&trial.case);
-        let found = match shrink_within(trial.clone(), &signature, &options, max_work) {
-            Ok(shrunk) => self.store(shrunk.trial, Some(signature), Some((before, shrunk.is_minimal))),
+        let options = Options { jobs: core_count(), budget, stop: &|| false, progress: &|_, _| () };
+        let original_size = Size::from_plan(&trial.case);
+        let failure = match shrink_within(trial.clone(), &signature, &options, max_work) {
+            Ok(shrunk) => self.store(shrunk.trial, Some(signature), Some((original_size, shrunk.is_minimal))),
             // What was found is as true as before; only its smallest run is not known.
-            Err(error) => Found { not_shrunk: Some(error.to_string()), ..self.store(trial, Some(signature), None) },
+            Err(error) => {
+                TestFailure { shrink_error: Some(error.to_string()), ..self.store(trial, Some(signature), None) }
+            }
         };
-        Found { hint, ..found }
+        TestFailure { hint, ..failure }
     }
 
-    fn store(&self, trial: Trial, signature: Option<Signature>, shrunk: Option<(Size, bool)>) -> Found {
-        let ending = if shrunk.is_some() { "-shrunk" } else { "" };
+    fn store(&self, trial: Trial, signature: Option<Signature>, shrunk: Option<(Size, bool)>) -> TestFailure {
+        let suffix = if shrunk.is_some() { "-shrunk" } else { "" };
         // Several tests may find other things with one seed.
         let anomaly = signature.as_ref().map_or_else(String::new, |signature| format!("-{}", signature.anomaly));
         let anomaly: String = anomaly.chars().filter(|c| c.is_ascii_alphanumeric() || *c == '-').collect();
-        let folder = self.out.join(format!("{}{anomaly}{ending}", capsule::name(&trial.case)));
-        let written = std::fs::create_dir_all(&self.out)
-            .and_then(|()| capsule::write(&folder, &trial.files(&folder, None, None)?));
-        written.unwrap_or_else(|error| panic!("cannot write {}: {error}", folder.display()));
+        let dir = self.out_dir.join(format!("{}{anomaly}{suffix}", capsule::run_dir_name(&trial.case)));
+        let write_result =
+            std::fs::create_dir_all(&self.out_dir).and_then(|()| capsule::write(&dir, &trial.files(&dir, None, None)?));
+        write_result.unwrap_or_else(|error| panic!("cannot write {}: {error}", dir.display()));
         let signature = signature.unwrap_or_else(|| Signature {
             system: trial.case.system.name.into(),
             checker: "harness".into(),
-            anomaly: trial.results.overall.word().into(),
+            anomaly: trial.results.overall.as_str().into(),
         });
-        Found { trial, signature, folder, shrunk, not_shrunk: None, hint: None, kept: None, caller: Caller::test() }
+        TestFailure {
+            trial,
+            signature,
+            folder: dir,
+            shrunk,
+            shrink_error: None,
+            hint: None,
+            regression_message: None,
+            caller: Launcher::current_test(),
+        }
     }
 }
 
-fn trial(case: Case) -> Trial {
-    Trial::of(case).unwrap_or_else(|error| panic!("{}", escaped(&error.to_string())))
+fn run_case(case: Case) -> Trial {
+    Trial::run(case).unwrap_or_else(|error| panic!("{}", escape_for_terminal(&error.to_string())))
 }
 
-fn cores() -> usize {
+fn core_count() -> usize {
     std::thread::available_parallelism().map_or(1, usize::from)
 }
 
 /// The folder of the crate that is tested, as Cargo says.
-fn crate_folder() -> PathBuf {
+fn crate_dir() -> PathBuf {
     std::env::var_os("CARGO_MANIFEST_DIR").map(PathBuf::from).unwrap_or_default()
 }
 
 /// Cargo's target folder, which it marks as a cache, and in which the program of a test is.
-fn target() -> PathBuf {
+fn target_dir() -> PathBuf {
     let program = std::env::current_exe().unwrap_or_default();
-    let marked = program.ancestors().find(|folder| folder.join("CACHEDIR.TAG").is_file());
-    marked.map_or_else(|| "target".into(), PathBuf::from)
+    let tagged_dir = program.ancestors().find(|dir| dir.join("CACHEDIR.TAG").is_file());
+    tagged_dir.map_or_else(|| "target".into(), PathBuf::from)
 }
 
 /// What an exploration showed.
 #[derive(Clone, Debug, Default)]
-pub struct Explored {
+pub struct ExplorationResult {
     /// Runs that kept every promise, and could have broken it.
     pub valid: u64,
     /// Why the first run that tested nothing did not, if one did.
     pub empty: Option<String>,
     /// The first run that broke a promise, or that nobody could decide about.
-    pub found: Option<Found>,
+    pub found: Option<TestFailure>,
 }
 
-impl Explored {
+impl ExplorationResult {
     /// Counts a run; whether it was the one that was looked for.
-    fn takes(&mut self, trial: Trial, keep: impl FnOnce(Trial, Option<Signature>) -> Found) -> bool {
+    fn record_run(&mut self, trial: Trial, save_failure: impl FnOnce(Trial, Option<Signature>) -> TestFailure) -> bool {
         match trial.results.overall {
             Overall::Valid => self.valid += 1,
             Overall::Vacuous => {
@@ -290,7 +313,7 @@ impl Explored {
             }
             Overall::Unknown | Overall::Liveness | Overall::Invalid => {
                 let signature = trial.signatures().into_iter().next();
-                self.found = Some(keep(trial, signature));
+                self.found = Some(save_failure(trial, signature));
             }
         }
         self.found.is_some()
@@ -299,7 +322,7 @@ impl Explored {
 
 /// A finding, shrunk and stored.
 #[derive(Clone, Debug)]
-pub struct Found {
+pub struct TestFailure {
     /// The smallest run that was found to show it.
     pub trial: Trial,
     /// What it is.
@@ -311,14 +334,14 @@ pub struct Found {
     /// What to look at first, if the test may be wrong.
     hint: Option<&'static str>,
     /// Why there is no smaller run.
-    not_shrunk: Option<String>,
+    shrink_error: Option<String>,
     /// What is said of the kept capsule that it was found with, if it was.
-    kept: Option<String>,
+    regression_message: Option<String>,
     /// The test that found it.
-    caller: Caller,
+    caller: Launcher,
 }
 
-impl Found {
+impl TestFailure {
     /// What contradicts the promise, if a checker found it.
     pub fn evidence(&self) -> Option<&Evidence> {
         self.trial.results.evidence_of(&self.signature)
@@ -326,15 +349,15 @@ impl Found {
 }
 
 /// What was found, in words, and how to see it again.
-impl fmt::Display for Found {
+impl fmt::Display for TestFailure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut text = String::new();
         self.write_unescaped(&mut text)?;
-        f.write_str(&escaped(&text))
+        f.write_str(&escape_for_terminal(&text))
     }
 }
 
-impl Found {
+impl TestFailure {
     fn write_unescaped(&self, f: &mut impl fmt::Write) -> fmt::Result {
         let case = &self.trial.case;
         writeln!(f, "{} under {}, seed {}: {}", case.system.name, case.nemesis, case.seed, self.signature.anomaly)?;
@@ -343,22 +366,22 @@ impl Found {
             evidence.steps.iter().try_for_each(|step| writeln!(f, "    - {step}"))?;
         }
         self.trial.results.stuck.iter().try_for_each(|stuck| writeln!(f, "  {stuck}"))?;
-        if let Some((before, is_minimal)) = &self.shrunk {
-            let change = Size::of(case).change_from(before);
+        if let Some((original_size, is_minimal)) = &self.shrunk {
+            let change = Size::from_plan(case).describe_change_from(original_size);
             let change = change.as_deref().unwrap_or("no fault or operation was removed");
             writeln!(f, "shrunk  {change} ({})", if *is_minimal { "minimal" } else { "stopped at the limit" })?;
         }
         if let Some(hint) = self.hint {
             writeln!(f, "hint    {hint}")?;
         }
-        if let Some(why) = &self.not_shrunk {
-            writeln!(f, "shrinking failed: {why}")?;
+        if let Some(error) = &self.shrink_error {
+            writeln!(f, "shrinking failed: {error}")?;
         }
-        match &self.kept {
-            Some(kept) => writeln!(f, "source  regression test {kept}")?,
-            None => writeln!(f, "seed    {}", self.caller.run("", &case.seed.to_string()))?,
+        match &self.regression_message {
+            Some(message) => writeln!(f, "source  regression test {message}")?,
+            None => writeln!(f, "seed    {}", self.caller.run_command("", &case.seed.to_string()))?,
         }
-        writeln!(f, "replay  {}", self.caller.replay(&self.folder.join("capsule.json")))?;
+        writeln!(f, "replay  {}", self.caller.replay_command(&self.folder.join("capsule.json")))?;
         write!(f, "report  {}", self.folder.join("report.html").display())
     }
 }

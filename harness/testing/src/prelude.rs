@@ -1,5 +1,7 @@
 //! What a system of one's own names: `use netsplit::prelude::*`.
 
+#[doc(hidden)]
+pub use crate::compat::in_prelude::*;
 pub use netsplit_checker::{Checker, Value};
 pub use netsplit_programs::cluster::by_requests;
 pub use netsplit_runtime::net::Net;
@@ -8,5 +10,5 @@ pub use netsplit_runtime::net::http_client::HttpClient;
 pub use netsplit_runtime::net::rpc::{self, Caller};
 pub use netsplit_runtime::node::{Node, NodeError, NodeFuture, spawn};
 pub use netsplit_runtime::system::{Claim, Level, Offer, System};
-pub use netsplit_workloads::read_write::{REGISTERS, read_write, shown};
-pub use netsplit_workloads::{Client, Invocation, Op, Planned, Promise, Script, Shape, Workload};
+pub use netsplit_workloads::read_write::{REGISTERS, read_write, to_history_value};
+pub use netsplit_workloads::{Client, ConsistencyGuarantee, Invocation, Op, Planned, Script, Shape, Workload};

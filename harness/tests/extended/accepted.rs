@@ -5,54 +5,61 @@ use std::path::Path;
 use crate::program;
 
 /// A night's campaign of a cache that is stale, or of the same system without the bug.
-fn night(at: &Path, system: &str, code: i32) -> String {
+fn run_campaign(dir: &Path, system: &str, code: i32) -> String {
     let arguments =
         ["campaign", "--workloads", "register", "--nemeses", "none", "--seeds", "0..3", "--time-limit", "3s"];
     let mut command = program::netsplit();
-    command.current_dir(at).args(arguments).args(["--canary-runs", "1", "--systems", system, "--out", "night"]);
-    let said = program::ended_with(code, &mut command).said();
-    said + &std::fs::read_to_string(at.join("night/summary.md")).expect("every campaign leaves a summary")
+    command.current_dir(dir).args(arguments).args(["--canary-runs", "1", "--systems", system, "--out", "night"]);
+    let output = program::run_expecting_exit(code, &mut command).combined_output();
+    output + &std::fs::read_to_string(dir.join("night/summary.md")).expect("every campaign leaves a summary")
 }
 
-fn accept(at: &Path, until: &str) {
+fn write_known_issue(dir: &Path, until: &str) {
     let finding = format!(
         "[[finding]]\nsignature = \"redis-stale-cache/linearizable/stale-read\"\nreason = \"the cache goes next month\"\nuntil = {until}\n"
     );
-    std::fs::write(at.join("netsplit-accepted.toml"), finding).expect("the directory exists");
+    std::fs::write(dir.join("netsplit-accepted.toml"), finding).expect("the directory exists");
 }
 
 #[test]
-fn an_accepted_bug_fails_no_night_until_its_day_and_a_mended_one_is_told() {
-    let at = tempfile::tempdir().unwrap();
-    let at = at.path();
-    assert!(night(at, "redis-stale-cache", 1).contains("## Findings"));
+fn known_issue_passes_until_it_expires_and_a_fix_is_reported() {
+    let dir = tempfile::tempdir().unwrap();
+    let dir = dir.path();
+    assert!(run_campaign(dir, "redis-stale-cache", 1).contains("## Findings"));
 
-    accept(at, "2999-12-31");
-    let said = night(at, "redis-stale-cache", 0);
-    assert!(said.contains("accepted until 2999-12-31 (the cache goes next month); seen in "), "{said}");
-    assert!(!said.contains("## Findings") && said.contains("## Known issues"), "{said}");
+    write_known_issue(dir, "2999-12-31");
+    let output = run_campaign(dir, "redis-stale-cache", 0);
+    assert!(output.contains("accepted until 2999-12-31 (the cache goes next month); seen in "), "{output}");
+    assert!(!output.contains("## Findings") && output.contains("## Known issues"), "{output}");
     assert!(
-        said.contains("verdict  valid except for 1 known issue\n"),
-        "the verdict must mention the known issue: {said}"
+        output.contains("verdict  valid except for 1 known issue\n"),
+        "the verdict must mention the known issue: {output}"
     );
 
-    let mended = night(at, "redis", 0);
-    assert!(mended.contains("not seen in this campaign (once the bug is fixed, delete this entry"), "{mended}");
+    let fixed_output = run_campaign(dir, "redis", 0);
+    assert!(
+        fixed_output.contains("not seen in this campaign (once the bug is fixed, delete this entry"),
+        "{fixed_output}"
+    );
 
-    accept(at, "2026-01-31");
-    let expired = night(at, "redis-stale-cache", 1);
-    assert!(expired.contains("entry expired after 2026-01-31"), "{expired}");
+    write_known_issue(dir, "2026-01-31");
+    let expired_output = run_campaign(dir, "redis-stale-cache", 1);
+    assert!(expired_output.contains("entry expired after 2026-01-31"), "{expired_output}");
 
-    std::fs::remove_file(at.join("netsplit-accepted.toml")).unwrap();
-    assert!(night(at, "redis-stale-cache", 1).contains("## Findings"), "the bug is reported again");
+    std::fs::remove_file(dir.join("netsplit-accepted.toml")).unwrap();
+    assert!(run_campaign(dir, "redis-stale-cache", 1).contains("## Findings"), "the bug is reported again");
 }
 
 #[test]
-fn a_file_that_says_no_day_is_refused_with_its_line() {
-    let at = tempfile::tempdir().unwrap();
-    accept(at.path(), "\"soon\"");
+fn rejects_an_invalid_expiry_date_with_its_line_number() {
+    let dir = tempfile::tempdir().unwrap();
+    write_known_issue(dir.path(), "\"soon\"");
     let mut command = program::netsplit();
-    let said = program::ended_with(64, command.current_dir(at.path()).args(["campaign", "--seeds", "0..1"])).said();
-    assert!(said.contains("netsplit-accepted.toml") && said.contains("line 4: `soon` is not a valid date"), "{said}");
-    assert!(!said.contains("\\n"), "{said}");
+    let output = program::run_expecting_exit(64, command.current_dir(dir.path()).args(["campaign", "--seeds", "0..1"]))
+        .combined_output();
+    assert!(
+        output.contains("netsplit-accepted.toml") && output.contains("line 4: `soon` is not a valid date"),
+        "{output}"
+    );
+    assert!(!output.contains("\\n"), "{output}");
 }

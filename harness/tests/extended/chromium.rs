@@ -8,9 +8,9 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 /// How long the browser may take for anything.
-const PATIENCE: Duration = Duration::from_mins(1);
+const TIMEOUT: Duration = Duration::from_mins(1);
 
-const QUIET: [&str; 9] = [
+const CHROMIUM_FLAGS: [&str; 9] = [
     "--headless",
     "--no-sandbox",
     "--disable-gpu",
@@ -30,7 +30,7 @@ pub(crate) struct Chromium {
     last_id: u64,
     session: String,
     /// What the page's console complained about.
-    pub(crate) complaints: Vec<String>,
+    pub(crate) console_errors: Vec<String>,
     _profile: tempfile::TempDir,
 }
 
@@ -42,7 +42,7 @@ impl Chromium {
         // the pipe is its file descriptors 3 and 4
         let mut process = Command::new("sh")
             .args(["-c", "exec chromium \"$@\" 3<&0 4>&1 </dev/null >/dev/null", "sh"])
-            .args(QUIET)
+            .args(CHROMIUM_FLAGS)
             .arg(format!("--user-data-dir={}", profile.path().display()))
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
@@ -50,48 +50,49 @@ impl Chromium {
             .spawn()
             .expect("a shell");
         let input = process.stdin.take().expect("it is piped");
-        let messages = heard(BufReader::new(process.stdout.take().expect("it is piped")));
-        let (session, complaints) = (String::new(), Vec::new());
-        let mut browser = Chromium { process, input, messages, last_id: 0, session, complaints, _profile: profile };
+        let messages = spawn_message_reader(BufReader::new(process.stdout.take().expect("it is piped")));
+        let (session, console_errors) = (String::new(), Vec::new());
+        let mut browser = Chromium { process, input, messages, last_id: 0, session, console_errors, _profile: profile };
         browser.open_page();
         browser
     }
 
     fn open_page(&mut self) {
-        let page = self.ask("Target.createTarget", &json!({ "url": "about:blank" }));
-        let attached = self.ask("Target.attachToTarget", &json!({ "targetId": page["targetId"], "flatten": true }));
-        attached["sessionId"].as_str().expect("a session").clone_into(&mut self.session);
+        let page = self.send_request("Target.createTarget", &json!({ "url": "about:blank" }));
+        let attach_response =
+            self.send_request("Target.attachToTarget", &json!({ "targetId": page["targetId"], "flatten": true }));
+        attach_response["sessionId"].as_str().expect("a session").clone_into(&mut self.session);
         for domain in ["Page", "Runtime", "Log"] {
-            self.ask(&format!("{domain}.enable"), &json!({}));
+            self.send_request(&format!("{domain}.enable"), &json!({}));
         }
         // no test waits for a smooth movement
-        let still = json!({ "features": [{ "name": "prefers-reduced-motion", "value": "reduce" }] });
-        self.ask("Emulation.setEmulatedMedia", &still);
+        let reduced_motion = json!({ "features": [{ "name": "prefers-reduced-motion", "value": "reduce" }] });
+        self.send_request("Emulation.setEmulatedMedia", &reduced_motion);
     }
 
     /// Opens an address and waits until it is there.
     pub(crate) fn open(&mut self, url: &str) {
-        let opened = self.ask("Page.navigate", &json!({ "url": url }));
-        assert!(opened.get("errorText").is_none(), "{url}: {opened}");
+        let response = self.send_request("Page.navigate", &json!({ "url": url }));
+        assert!(response.get("errorText").is_none(), "{url}: {response}");
         self.wait_for("Page.loadEventFired");
     }
 
     /// The value of an expression in the page.
-    pub(crate) fn value(&mut self, expression: &str) -> Value {
-        let asked = json!({ "expression": expression, "returnByValue": true, "awaitPromise": true });
-        let answer = self.ask("Runtime.evaluate", &asked);
-        assert!(answer.get("exceptionDetails").is_none(), "{expression}: {answer}");
-        answer["result"]["value"].clone()
+    pub(crate) fn eval(&mut self, expression: &str) -> Value {
+        let params = json!({ "expression": expression, "returnByValue": true, "awaitPromise": true });
+        let response = self.send_request("Runtime.evaluate", &params);
+        assert!(response.get("exceptionDetails").is_none(), "{expression}: {response}");
+        response["result"]["value"].clone()
     }
 
     /// Whether an expression is true in the page.
-    pub(crate) fn says(&mut self, expression: &str) -> bool {
-        self.value(expression) == Value::Bool(true)
+    pub(crate) fn eval_bool(&mut self, expression: &str) -> bool {
+        self.eval(expression) == Value::Bool(true)
     }
 
     /// Clicks with the mouse on what a selector finds first, which must be seen there.
     pub(crate) fn click(&mut self, selector: &str) {
-        let place = self.value(&format!(
+        let hit_test = self.eval(&format!(
             "(() => {{ const found = document.querySelector({selector:?});
                 found.scrollIntoView({{ block: 'center', inline: 'center', behavior: 'instant' }});
                 const box = found.getClientRects()[0];
@@ -99,31 +100,32 @@ impl Chromium {
                 const hit = document.elementFromPoint(x, y);
                 return [x, y, found.contains(hit) || hit.contains(found)]; }})()"
         ));
-        assert_eq!(place[2], true, "{selector} is hidden or covered: {place}");
+        assert_eq!(hit_test[2], true, "{selector} is hidden or covered: {hit_test}");
         for kind in ["mousePressed", "mouseReleased"] {
-            let press = json!({ "type": kind, "x": place[0], "y": place[1], "button": "left", "clickCount": 1 });
-            self.ask("Input.dispatchMouseEvent", &press);
+            let mouse_event =
+                json!({ "type": kind, "x": hit_test[0], "y": hit_test[1], "button": "left", "clickCount": 1 });
+            self.send_request("Input.dispatchMouseEvent", &mouse_event);
         }
     }
 
     /// Types into what a selector finds first.
-    pub(crate) fn write(&mut self, selector: &str, text: &str) {
+    pub(crate) fn type_text(&mut self, selector: &str, text: &str) {
         self.click(selector);
-        self.ask("Input.insertText", &json!({ "text": text }));
+        self.send_request("Input.insertText", &json!({ "text": text }));
     }
 
     /// Whether the page's own scripts run from the next page on.
-    pub(crate) fn without_scripts(&mut self, without: bool) {
-        self.ask("Emulation.setScriptExecutionDisabled", &json!({ "value": without }));
+    pub(crate) fn set_scripts_disabled(&mut self, disabled: bool) {
+        self.send_request("Emulation.setScriptExecutionDisabled", &json!({ "value": disabled }));
     }
 
     /// Waits until an event came after the last answer.
     pub(crate) fn wait_for(&mut self, event: &str) {
-        while self.hear()["method"] != event {}
+        while self.recv_message()["method"] != event {}
     }
 
     /// Asks for something and returns the answer; what happens meanwhile is noted.
-    pub(crate) fn ask(&mut self, method: &str, params: &Value) -> Value {
+    pub(crate) fn send_request(&mut self, method: &str, params: &Value) -> Value {
         self.last_id += 1;
         let mut message = json!({ "id": self.last_id, "method": method, "params": params });
         if !self.session.is_empty() {
@@ -133,24 +135,24 @@ impl Chromium {
         bytes.push(0);
         self.input.write_all(&bytes).expect("the browser listens");
         loop {
-            let mut heard = self.hear();
-            if heard["id"] == self.last_id {
-                assert!(heard.get("error").is_none(), "{method}: {heard}");
-                return heard["result"].take();
+            let mut response = self.recv_message();
+            if response["id"] == self.last_id {
+                assert!(response.get("error").is_none(), "{method}: {response}");
+                return response["result"].take();
             }
         }
     }
 
-    fn hear(&mut self) -> Value {
-        let message = self.messages.recv_timeout(PATIENCE).expect("the browser responds in time");
-        let is_complaint = match message["method"].as_str() {
+    fn recv_message(&mut self) -> Value {
+        let message = self.messages.recv_timeout(TIMEOUT).expect("the browser responds in time");
+        let is_error = match message["method"].as_str() {
             Some("Runtime.exceptionThrown") => true,
             Some("Runtime.consoleAPICalled") => message["params"]["type"] == "error",
             Some("Log.entryAdded") => message["params"]["entry"]["level"] == "error",
             _ => false,
         };
-        if is_complaint {
-            self.complaints.push(message["params"].to_string());
+        if is_error {
+            self.console_errors.push(message["params"].to_string());
         }
         message
     }
@@ -164,7 +166,7 @@ impl Drop for Chromium {
 }
 
 /// Its messages, each of which ends with a zero.
-fn heard(mut output: impl BufRead + Send + 'static) -> Receiver<Value> {
+fn spawn_message_reader(mut output: impl BufRead + Send + 'static) -> Receiver<Value> {
     let (sender, receiver) = channel();
     std::thread::spawn(move || {
         let mut bytes = Vec::new();

@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use netsplit::judge::{Overall, Results, judge};
+use netsplit::judge::{Overall, Results, check_run};
 use netsplit::plan::Config;
 use netsplit::plan::case::Case;
 use netsplit::plan::default_mix;
@@ -13,113 +13,119 @@ use netsplit::simulate;
 use netsplit::sweep::planted_bugs::bugs::{BUGS, Bug};
 use netsplit_systems::system::System;
 
-use crate::draw;
+use crate::generate_builtin_case;
 
 /// Systems whose messages all go over TCP, and the faults that it hides from them: no run of these tests anything.
 const HIDDEN_BY_TCP: (&[&str], &[&str]) = (&["redis"], &["duplication", "reordering"]);
 
 #[test]
-fn what_a_system_claims_holds() {
+fn every_claimed_guarantee_holds() {
     let registry = Registry::builtin();
-    let families = |system: &&'static System| {
+    let claimed_families = |system: &&'static System| {
         let system = *system;
-        let all = registry.nemeses().iter().map(|nemesis| nemesis.name);
-        let claimed = |family: &&str| system.claim_under(&[family]).is_some_and(|claim| !claim.weakened);
-        all.filter(claimed).map(move |family| (system, family))
+        let nemesis_names = registry.nemeses().iter().map(|nemesis| nemesis.name);
+        let is_claimed = |family: &&str| system.claim_under(&[family]).is_some_and(|claim| !claim.weakened);
+        nemesis_names.filter(is_claimed).map(move |family| (system, family))
     };
-    let (deaf, hidden) = HIDDEN_BY_TCP;
-    let counts = |(system, family): &(&System, &str)| !deaf.contains(&system.name) || !hidden.contains(family);
-    let systems = registry.systems().iter().filter(|system| is_chosen(system.name));
-    let pairs: Vec<_> = systems.flat_map(families).filter(counts).collect();
-    assert!(pairs.len() >= if chosen().is_some() { 1 } else { 50 }, "only {} claims", pairs.len());
-    in_parallel(&pairs, |(system, family)| holds(system, family));
+    let (tcp_only_systems, hidden_families) = HIDDEN_BY_TCP;
+    let is_observable = |(system, family): &(&System, &str)| {
+        !tcp_only_systems.contains(&system.name) || !hidden_families.contains(family)
+    };
+    let systems = registry.systems().iter().filter(|system| is_selected(system.name));
+    let pairs: Vec<_> = systems.flat_map(claimed_families).filter(is_observable).collect();
+    assert!(pairs.len() >= if selected_systems().is_some() { 1 } else { 50 }, "only {} claims", pairs.len());
+    check_in_parallel(&pairs, |(system, family)| check_claim(system, family));
 }
 
 /// The rarest bug shows once in about fifty runs; the others are found at once, and cost no more.
-const SEEDS_OF_A_BUG: u64 = 100;
+const SEEDS_PER_BUG: u64 = 100;
 
 #[test]
-fn every_weakened_variant_is_caught_by_its_anomaly() {
-    let bugs: Vec<&Bug> = BUGS.iter().filter(|bug| is_chosen(bug.system)).collect();
-    in_parallel(&bugs, |Bug { system, workload, nemesis, anomalies, .. }| {
-        let caught = |seed: &u64| {
-            let results = run(&case(system, workload, nemesis, *seed));
+fn every_buggy_variant_is_caught_with_its_expected_anomaly() {
+    let bugs: Vec<&Bug> = BUGS.iter().filter(|bug| is_selected(bug.system)).collect();
+    check_in_parallel(&bugs, |Bug { system, workload, nemesis, anomalies, .. }| {
+        let detects_bug = |seed: &u64| {
+            let results = run_and_check(&generate_case(system, workload, nemesis, *seed));
             results.evidence().any(|(_, evidence)| anomalies.contains(&evidence.anomaly.as_str()))
         };
-        let most = SEEDS_OF_A_BUG.max(10 * seeds());
-        let first = (0..most).find(caught);
-        let missed =
-            || format!("{system} was not caught: {}", command(system, workload, nemesis, &format!("0..{most}")));
-        eprintln!("{system}, {workload}, {nemesis}: caught by seed {}", first.ok_or_else(missed)?);
+        let max_seeds = SEEDS_PER_BUG.max(10 * seed_count());
+        let first_detecting_seed = (0..max_seeds).find(detects_bug);
+        let missed_message = || {
+            format!("{system} was not caught: {}", repro_command(system, workload, nemesis, &format!("0..{max_seeds}")))
+        };
+        eprintln!(
+            "{system}, {workload}, {nemesis}: caught by seed {}",
+            first_detecting_seed.ok_or_else(missed_message)?
+        );
         Ok(())
     });
 }
 
 /// Runs the workloads that `system` serves in turn, one a seed. A run that its faults missed counts for nothing, so at
 /// least one must not be empty.
-fn holds(system: &System, nemesis: &str) -> Result<(), String> {
+fn check_claim(system: &System, nemesis: &str) -> Result<(), String> {
     let registry = Registry::builtin();
     let workloads = default_mix::workloads(&registry, system);
-    let seeds = seeds().max(workloads.len() as u64);
-    let mut held = 0;
+    let seeds = seed_count().max(workloads.len() as u64);
+    let mut valid_runs = 0;
     for (seed, workload) in (0..seeds).zip(workloads.iter().cycle()) {
-        let results = run(&case(system.name, workload.name, nemesis, seed));
-        held += u64::from(results.overall == Overall::Valid);
+        let results = run_and_check(&generate_case(system.name, workload.name, nemesis, seed));
+        valid_runs += u64::from(results.overall == Overall::Valid);
         if !matches!(results.overall, Overall::Valid | Overall::Vacuous) {
-            let command = command(system.name, workload.name, nemesis, &seed.to_string());
-            return Err(format!("{}: {command}", results.overall.word()));
+            let command = repro_command(system.name, workload.name, nemesis, &seed.to_string());
+            return Err(format!("{}: {command}", results.overall.as_str()));
         }
     }
-    eprintln!("{} under {nemesis}: {held} runs valid, {} missed by every fault", system.name, seeds - held);
-    if held > 0 { Ok(()) } else { Err(format!("{} under {nemesis}: no fault hit anything", system.name)) }
+    eprintln!("{} under {nemesis}: {valid_runs} runs valid, {} missed by every fault", system.name, seeds - valid_runs);
+    if valid_runs > 0 { Ok(()) } else { Err(format!("{} under {nemesis}: no fault hit anything", system.name)) }
 }
 
-fn case(system: &str, workload: &str, nemesis: &str, seed: u64) -> Case {
+fn generate_case(system: &str, workload: &str, nemesis: &str, seed: u64) -> Case {
     let config = Config {
         system: system.into(),
         workload: workload.into(),
         nemesis: nemesis.into(),
-        time_limit: LENGTH,
+        time_limit: TIME_LIMIT,
         ..Config::default()
     };
-    draw(seed, &config)
+    generate_builtin_case(seed, &config)
 }
 
-fn run(case: &Case) -> Results {
-    judge(case, &simulate::run(case).expect("embedded Redis needs nothing"))
+fn run_and_check(case: &Case) -> Results {
+    check_run(case, &simulate::run(case).expect("embedded Redis needs nothing"))
 }
 
-fn seeds() -> u64 {
+fn seed_count() -> u64 {
     std::env::var("NETSPLIT_CLAIM_SEEDS")
         .ok()
         .map_or(3, |seeds| seeds.parse().expect("NETSPLIT_CLAIM_SEEDS is a number"))
 }
 
-fn is_chosen(system: &str) -> bool {
-    chosen().is_none_or(|chosen| chosen.split(',').any(|name| name == system))
+fn is_selected(system: &str) -> bool {
+    selected_systems().is_none_or(|selection| selection.split(',').any(|name| name == system))
 }
 
-fn chosen() -> Option<String> {
+fn selected_systems() -> Option<String> {
     std::env::var("NETSPLIT_CLAIM_SYSTEMS").ok()
 }
 
 /// Long enough for several faults; the final reads of `set` take as long as its links are many.
-const LENGTH: Duration = Duration::from_secs(15);
+const TIME_LIMIT: Duration = Duration::from_secs(15);
 
-fn command(system: &str, workload: &str, nemesis: &str, seed: &str) -> String {
+fn repro_command(system: &str, workload: &str, nemesis: &str, seed: &str) -> String {
     format!("netsplit run --system {system} --workload {workload} --nemesis {nemesis} --time-limit 15s --seed {seed}")
 }
 
 /// Does `work` for every item, one thread a core; all that is wrong is reported together.
-fn in_parallel<T: Sync>(items: &[T], work: impl Fn(&T) -> Result<(), String> + Sync) {
+fn check_in_parallel<T: Sync>(items: &[T], work: impl Fn(&T) -> Result<(), String> + Sync) {
     let cores = std::thread::available_parallelism().map_or(1, usize::from);
-    let share = |core: usize| {
+    let run_shard = |core: usize| {
         items.iter().skip(core).step_by(cores).filter_map(|item| work(item).err()).collect::<Vec<String>>()
     };
-    let wrong: Vec<String> = std::thread::scope(|scope| {
-        let share = &share;
-        let working: Vec<_> = (0..cores).map(|core| scope.spawn(move || share(core))).collect();
-        working.into_iter().flat_map(|share| share.join().expect("no work panics")).collect()
+    let errors: Vec<String> = std::thread::scope(|scope| {
+        let run_shard = &run_shard;
+        let handles: Vec<_> = (0..cores).map(|core| scope.spawn(move || run_shard(core))).collect();
+        handles.into_iter().flat_map(|run_shard| run_shard.join().expect("no work panics")).collect()
     });
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    assert!(errors.is_empty(), "{}", errors.join("\n"));
 }

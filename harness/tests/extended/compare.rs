@@ -5,11 +5,11 @@ use std::path::Path;
 
 use serde_json::Value;
 
-use crate::program::{ended, ended_with, netsplit};
+use crate::program::{netsplit, run_expecting_exit, run_to_completion};
 
 /// Reads `compare.csv` as a map from `(system, column)` to the cell.
-fn read_csv(out: &Path) -> BTreeMap<(String, String), String> {
-    let mut reader = csv::Reader::from_path(out.join("compare.csv")).expect("the CSV file was written");
+fn read_csv(out_dir: &Path) -> BTreeMap<(String, String), String> {
+    let mut reader = csv::Reader::from_path(out_dir.join("compare.csv")).expect("the CSV file was written");
     let mut cells = BTreeMap::new();
     for row in reader.deserialize::<BTreeMap<String, String>>() {
         let row = row.expect("the row is well formed");
@@ -19,23 +19,30 @@ fn read_csv(out: &Path) -> BTreeMap<(String, String), String> {
 }
 
 /// Runs a command that `compare` printed, and returns its JSON output. The command must report a violation.
-fn run_printed(command: &str, directory: &Path) -> String {
+fn run_printed_command(command: &str, directory: &Path) -> String {
     let words = shlex::split(command).expect("the command is quoted correctly");
     assert_eq!(words[0], "netsplit");
     let no_shrink = (words[1] == "run").then_some("--no-shrink");
-    ended_with(1, netsplit().args(&words[1..]).args(no_shrink).args(["--format", "json"]).current_dir(directory)).stdout
+    run_expecting_exit(
+        1,
+        netsplit().args(&words[1..]).args(no_shrink).args(["--format", "json"]).current_dir(directory),
+    )
+    .stdout
 }
 
 #[test]
 fn the_default_comparison_shows_the_textbook_trade_offs_in_80_columns() {
     let directory = tempfile::tempdir().unwrap();
-    let output = ended_with(0, netsplit().arg("compare").current_dir(&directory));
+    let output = run_expecting_exit(0, netsplit().arg("compare").current_dir(&directory));
     assert!(output.stdout.lines().all(|line| line.chars().count() <= 80), "{}", output.stdout);
     assert!(output.stderr.contains("[4/4] Running crdt"), "{}", output.stderr);
 
     let readme = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../README.md")).unwrap();
     for line in output.stdout.lines().take_while(|line| !line.starts_with("Anomalies")) {
-        assert!(readme.lines().any(|shown| shown == line), "README.md lacks this line of the table:\n{line}");
+        assert!(
+            readme.lines().any(|readme_line| readme_line == line),
+            "README.md lacks this line of the table:\n{line}"
+        );
     }
 
     let cells = read_csv(&directory.path().join("results/compare"));
@@ -52,7 +59,7 @@ fn the_default_comparison_shows_the_textbook_trade_offs_in_80_columns() {
     let commands: Vec<&str> = output.stdout.lines().filter(|line| line.starts_with("    netsplit ")).collect();
     assert_eq!(commands.len(), 2, "{}", output.stdout);
     for (command, anomaly) in commands.into_iter().zip(["below-lower-bound", "stale-read"]) {
-        assert!(run_printed(command, directory.path()).contains(anomaly), "{command}");
+        assert!(run_printed_command(command, directory.path()).contains(anomaly), "{command}");
     }
 }
 
@@ -60,42 +67,43 @@ fn the_default_comparison_shows_the_textbook_trade_offs_in_80_columns() {
 fn every_printed_command_shows_its_violation() {
     let directory = tempfile::tempdir().unwrap();
     let arguments = ["compare", "redis-failover,quorum-weak", "ping-pong-volatile", "--format", "json"];
-    let output = ended_with(0, netsplit().args(arguments).current_dir(&directory)).stdout;
+    let output = run_expecting_exit(0, netsplit().args(arguments).current_dir(&directory)).stdout;
     let documents: Vec<Value> = output.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
-    let of_kind = |kind: &str| documents.iter().filter(|document| document["kind"] == kind).collect::<Vec<_>>();
-    assert_eq!(of_kind("compare").len(), 3, "{output}");
-    for row in of_kind("compare") {
+    let documents_of_kind =
+        |kind: &str| documents.iter().filter(|document| document["kind"] == kind).collect::<Vec<_>>();
+    assert_eq!(documents_of_kind("compare").len(), 3, "{output}");
+    for row in documents_of_kind("compare") {
         assert!(row["consistency"] == "none" && row["runs_failed"] != "0", "{row}");
         assert_ne!(row["writes_lost"], "0", "{row}");
     }
     let violations: Vec<&Value> =
-        of_kind("anomaly").into_iter().filter(|found| found["status"] == "violation").collect();
+        documents_of_kind("anomaly").into_iter().filter(|entry| entry["status"] == "violation").collect();
     assert!(violations.len() >= 4, "{output}");
     for violation in violations {
         let [command, anomaly] = ["command", "anomaly"].map(|key| violation[key].as_str().unwrap());
-        assert!(run_printed(command, directory.path()).contains(&format!("/{anomaly}\"")), "{violation}");
+        assert!(run_printed_command(command, directory.path()).contains(&format!("/{anomaly}\"")), "{violation}");
     }
 }
 
 #[test]
 fn the_number_of_jobs_does_not_change_the_results() {
-    let files = |jobs: &str| {
+    let run_compare = |jobs: &str| {
         let directory = tempfile::tempdir().unwrap();
-        ended_with(0, netsplit().args(["compare", "ping-pong", "--jobs", jobs]).current_dir(&directory));
+        run_expecting_exit(0, netsplit().args(["compare", "ping-pong", "--jobs", jobs]).current_dir(&directory));
         ["compare.html", "compare.csv"]
             .map(|name| std::fs::read(directory.path().join("results/compare").join(name)).unwrap())
     };
-    assert!(files("1") == files("3"));
+    assert!(run_compare("1") == run_compare("3"));
 }
 
 #[test]
 fn a_single_node_has_no_partition_sides() {
-    let out = tempfile::tempdir().unwrap();
-    ended_with(
+    let out_dir = tempfile::tempdir().unwrap();
+    run_expecting_exit(
         0,
-        netsplit().args(["compare", "ping-pong", "--nodes", "1", "--nemeses", "crash", "--out"]).arg(out.path()),
+        netsplit().args(["compare", "ping-pong", "--nodes", "1", "--nemeses", "crash", "--out"]).arg(out_dir.path()),
     );
-    let cells = read_csv(out.path());
+    let cells = read_csv(out_dir.path());
     let cell = |column: &str| &*cells[&("ping-pong".into(), column.into())];
     assert_eq!([cell("available_majority"), cell("available_minority"), cell("downtime_ms")], ["", "", "5000"]);
 }
@@ -110,8 +118,8 @@ fn invalid_arguments_are_reported_before_anything_runs() {
         (&["--nemeses", "partiton"], "`partition`"),
         (&["--nodes", "0"], "nodes"),
     ] {
-        let output = ended(netsplit().arg("compare").args(arguments).current_dir(&directory));
-        assert!(output.code == 64 && output.stderr.contains(expected), "{arguments:?}: {}", output.said());
+        let output = run_to_completion(netsplit().arg("compare").args(arguments).current_dir(&directory));
+        assert!(output.code == 64 && output.stderr.contains(expected), "{arguments:?}: {}", output.combined_output());
     }
     assert_eq!(std::fs::read_dir(&directory).unwrap().count(), 0);
 }
@@ -122,11 +130,11 @@ fn a_config_file_is_compared_next_to_a_built_in_system() {
     let directory = tempfile::tempdir().unwrap();
     let config = concat!(env!("CARGO_MANIFEST_DIR"), "/examples/python-store/netsplit.toml");
     let arguments = ["compare", "ping-pong", config, "--nemeses", "partition", "--duration", "8s"];
-    let output = ended_with(0, netsplit().args(arguments).current_dir(&directory)).stdout;
+    let output = run_expecting_exit(0, netsplit().args(arguments).current_dir(&directory)).stdout;
     let cells = read_csv(&directory.path().join("results/compare"));
     let cell = |column: &str| &*cells[&("store".into(), column.into())];
     assert!(cell("consistency") != "linearizable" && cell("reads_stale") != "0", "{output}");
     assert_eq!(cell("nodes"), "3");
     let command = output.lines().find(|line| line.contains("netsplit run ")).expect("a violation has a command");
-    run_printed(command, directory.path());
+    run_printed_command(command, directory.path());
 }

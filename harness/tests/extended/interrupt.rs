@@ -8,21 +8,21 @@ use std::process::{Child, Command, Stdio};
 
 use netsplit::sweep::planted_bugs::bugs::BUGS;
 
-use crate::program::{PROGRAM, netsplit};
+use crate::program::{NETSPLIT_BINARY, netsplit};
 
 /// Every folder of a run holds what a valid one of many keeps, and the first all files; nothing half-written is left. Returns how many
 /// there are. Beside them are the index and the link to the latest.
-fn whole_runs(out: &Path) -> usize {
+fn count_complete_runs(out_dir: &Path) -> usize {
     let mut runs = 0;
-    for entry in fs::read_dir(out).expect("the directory exists") {
+    for entry in fs::read_dir(out_dir).expect("the directory exists") {
         let entry = entry.expect("the directory is readable");
         let name = entry.file_name().to_string_lossy().into_owned();
         assert!(!name.contains("unfinished"), "{name} is left");
         if entry.file_type().expect("the directory is readable").is_dir() {
-            let all = ["capsule.json", "results.json", "history.jsonl", "history.csv", "log.txt", "report.html"];
-            for (place, file) in all.iter().enumerate() {
-                let is_kept = place < 3 || name.ends_with("-0");
-                assert_eq!(entry.path().join(file).exists(), is_kept, "{name}: {file}");
+            let file_names = ["capsule.json", "results.json", "history.jsonl", "history.csv", "log.txt", "report.html"];
+            for (index, file) in file_names.iter().enumerate() {
+                let should_exist = index < 3 || name.ends_with("-0");
+                assert_eq!(entry.path().join(file).exists(), should_exist, "{name}: {file}");
             }
             runs += 1;
         }
@@ -30,17 +30,17 @@ fn whole_runs(out: &Path) -> usize {
     runs
 }
 
-fn interrupt(batch: &Child) {
+fn send_sigint(batch: &Child) {
     let kill = Command::new("kill").args(["-INT", &batch.id().to_string()]).status().expect("there is a kill");
     assert!(kill.success());
 }
 
 #[test]
-fn after_an_interrupt_finished_runs_are_whole_and_the_missing_seeds_are_named() {
-    let out = tempfile::tempdir().expect("a temporary directory can be created");
+fn interrupt_keeps_completed_runs_and_lists_skipped_seeds() {
+    let out_dir = tempfile::tempdir().expect("a temporary directory can be created");
     let mut batch = netsplit()
         .args(["run", "--seed", "0..100000", "--time-limit", "1s", "--nemesis", "none", "--jobs", "2", "--out"])
-        .arg(out.path())
+        .arg(out_dir.path())
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
         .spawn()
@@ -50,23 +50,23 @@ fn after_an_interrupt_finished_runs_are_whole_and_the_missing_seeds_are_named() 
     for _ in 0..4 {
         lines.next().expect("more seeds are run").expect("it is text");
     }
-    interrupt(&batch);
-    let rest: Vec<String> = lines.map(|line| line.expect("it is text")).collect();
-    let ended = batch.wait_with_output().expect("it ends");
-    let said = String::from_utf8_lossy(&ended.stderr).into_owned();
-    assert_eq!(ended.status.code(), Some(130), "{said}");
-    let runs = whole_runs(out.path());
+    send_sigint(&batch);
+    let remaining_lines: Vec<String> = lines.map(|line| line.expect("it is text")).collect();
+    let output = batch.wait_with_output().expect("it ends");
+    let said = String::from_utf8_lossy(&output.stderr).into_owned();
+    assert_eq!(output.status.code(), Some(130), "{said}");
+    let runs = count_complete_runs(out_dir.path());
     assert!(runs >= 3 && said.contains(&format!("seeds {runs}..100000 were skipped")), "{runs} runs: {said}");
-    let missing = format!("{} skipped", 100_000 - runs);
-    assert!(rest.iter().any(|line| line.contains(&missing)), "{rest:?}");
+    let skipped_message = format!("{} skipped", 100_000 - runs);
+    assert!(remaining_lines.iter().any(|line| line.contains(&skipped_message)), "{remaining_lines:?}");
 }
 
 #[test]
-fn an_interrupted_zoo_has_the_rows_of_the_bugs_that_were_done() {
-    let out = tempfile::tempdir().expect("a temporary directory can be created");
+fn interrupted_zoo_keeps_the_rows_of_completed_bugs() {
+    let out_dir = tempfile::tempdir().expect("a temporary directory can be created");
     let mut zoo = netsplit()
         .args(["zoo", "--quick", "--seeds", "2", "--out"])
-        .arg(out.path())
+        .arg(out_dir.path())
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
         .spawn()
@@ -76,27 +76,27 @@ fn an_interrupted_zoo_has_the_rows_of_the_bugs_that_were_done() {
     for _ in 0..2 {
         lines.next().expect("more bugs are looked for").expect("it is text");
     }
-    interrupt(&zoo);
+    send_sigint(&zoo);
     lines.for_each(drop);
-    let ended = zoo.wait_with_output().expect("it ends");
-    let said = String::from_utf8_lossy(&ended.stderr).into_owned();
-    assert_eq!(ended.status.code(), Some(130), "{said}");
-    let table = fs::read_to_string(out.path().join("zoo.csv")).expect("there is a table");
+    let output = zoo.wait_with_output().expect("it ends");
+    let said = String::from_utf8_lossy(&output.stderr).into_owned();
+    assert_eq!(output.status.code(), Some(130), "{said}");
+    let table = fs::read_to_string(out_dir.path().join("zoo.csv")).expect("there is a table");
     let rows = table.lines().count() - 1;
     assert!(rows >= 1 && said.contains(&format!("after {rows} of {} bugs", BUGS.len())), "{rows} rows: {said}");
 }
 
 #[test]
-fn a_batch_that_runs_out_of_room_stops_and_leaves_nothing_half_written() {
-    let out = tempfile::tempdir().expect("a temporary directory can be created");
+fn full_disk_stops_the_batch_without_partial_files() {
+    let out_dir = tempfile::tempdir().expect("a temporary directory can be created");
     // Files of at most 8 blocks, and a write beyond it that fails in place of a signal: a disk without room.
     let script =
         "trap '' XFSZ; ulimit -f 8; exec \"$0\" run --seed 0..1000 --time-limit 5s --nemesis none --out \"$1\"";
     let mut batch = Command::new("sh");
-    let ended = batch.args(["-c", script, PROGRAM]).arg(out.path()).output().expect("there is a shell");
-    let said = String::from_utf8_lossy(&ended.stderr).into_owned();
-    assert_eq!(ended.status.code(), Some(70), "{said}");
+    let output = batch.args(["-c", script, NETSPLIT_BINARY]).arg(out_dir.path()).output().expect("there is a shell");
+    let said = String::from_utf8_lossy(&output.stderr).into_owned();
+    assert_eq!(output.status.code(), Some(70), "{said}");
     assert!(said.contains("cannot write") && said.contains("--out"), "{said}");
-    assert!(String::from_utf8_lossy(&ended.stdout).contains("skipped"), "{:?}", ended.stdout.len());
-    assert_eq!(whole_runs(out.path()), 0);
+    assert!(String::from_utf8_lossy(&output.stdout).contains("skipped"), "{:?}", output.stdout.len());
+    assert_eq!(count_complete_runs(out_dir.path()), 0);
 }

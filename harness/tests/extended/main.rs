@@ -39,4 +39,4 @@ mod serve;
 mod shrink;
 mod tutorials;
 
-use cases::draw;
+use cases::generate_builtin_case;

@@ -8,11 +8,11 @@ use std::process::Command;
 use netsplit::capsule::resolve_latest;
 use netsplit::sweep::campaign::outcome::Outcome;
 
-use crate::program::{self, ended, ended_with};
-use crate::schema::flaws;
+use crate::program::{self, run_expecting_exit, run_to_completion};
+use crate::schema::validation_errors;
 
 /// Small runs, few of the canary: what is tested is the campaign. It says its folder by one name, wherever it is.
-const SMALL: &[&str] = &[
+const SMALL_CAMPAIGN_ARGS: &[&str] = &[
     "--time-limit",
     "4s",
     "--nodes",
@@ -30,68 +30,77 @@ const SMALL: &[&str] = &[
 ];
 
 /// Every file that is read was written by the program a moment before.
-const HERE: &str = "the campaign wrote this file";
+const WRITTEN_BY_CAMPAIGN: &str = "the campaign wrote this file";
 
 /// The results of a campaign fit the schema that is published for them.
-fn assert_fits_the_schema(folder: &Path) {
+fn assert_results_match_schema(dir: &Path) {
     let schema = include_str!("../../schema/campaign-results.json");
-    let results = fs::read_to_string(folder.join("results.json")).expect(HERE);
+    let results = fs::read_to_string(dir.join("results.json")).expect(WRITTEN_BY_CAMPAIGN);
     let [schema, mut results] =
-        [schema, &results].map(|text| serde_json::from_str::<serde_json::Value>(text).expect(HERE));
-    assert_eq!(flaws(&results, &schema), Vec::<String>::new());
+        [schema, &results].map(|text| serde_json::from_str::<serde_json::Value>(text).expect(WRITTEN_BY_CAMPAIGN));
+    assert_eq!(validation_errors(&results, &schema), Vec::<String>::new());
     results["verdict"] = "great".into();
     results["more"] = 1.into();
-    assert_eq!(flaws(&results, &schema).len(), 2, "the schema rejects invalid documents");
+    assert_eq!(validation_errors(&results, &schema).len(), 2, "the schema rejects invalid documents");
 }
 
-/// What a command says in the folder `at`, that must end with `code`.
-fn netsplit(at: &Path, arguments: &[&str], code: i32) -> String {
-    ended_with(code, command(at).args(arguments)).said()
+/// What a command says in the folder `work_dir`, that must end with `code`.
+fn run_netsplit(work_dir: &Path, arguments: &[&str], code: i32) -> String {
+    run_expecting_exit(code, netsplit_command(work_dir).args(arguments)).combined_output()
 }
 
-fn command(at: &Path) -> Command {
+fn netsplit_command(work_dir: &Path) -> Command {
     let mut command = program::netsplit();
     for variable in ["GITHUB_ACTIONS", "GITHUB_STEP_SUMMARY", "CI_NODE_INDEX", "CI_NODE_TOTAL", "JOB_COMPLETION_INDEX"]
     {
         command.env_remove(variable);
     }
-    command.current_dir(at);
+    command.current_dir(work_dir);
     command
 }
 
-fn campaign(at: &Path, arguments: &[&str], code: i32) -> String {
-    netsplit(at, &[&["campaign"], arguments, SMALL].concat(), code)
+fn run_campaign(work_dir: &Path, arguments: &[&str], code: i32) -> String {
+    run_netsplit(work_dir, &[&["campaign"], arguments, SMALL_CAMPAIGN_ARGS].concat(), code)
 }
 
-fn outcome(folder: &Path) -> Outcome {
-    serde_json::from_str(&fs::read_to_string(folder.join("results.json")).expect(HERE)).expect(HERE)
+fn read_outcome(campaign_dir: &Path) -> Outcome {
+    serde_json::from_str(&fs::read_to_string(campaign_dir.join("results.json")).expect(WRITTEN_BY_CAMPAIGN))
+        .expect(WRITTEN_BY_CAMPAIGN)
 }
 
 /// Every file below a folder, by its name.
-fn files(folder: &Path) -> BTreeMap<String, Vec<u8>> {
+fn read_all_files(dir: &Path) -> BTreeMap<String, Vec<u8>> {
     let mut files = BTreeMap::new();
-    let mut open = vec![folder.to_path_buf()];
-    while let Some(path) = open.pop() {
+    let mut pending_paths = vec![dir.to_path_buf()];
+    while let Some(path) = pending_paths.pop() {
         if path.is_dir() {
-            open.extend(fs::read_dir(&path).expect(HERE).map(|entry| entry.expect(HERE).path()));
+            pending_paths.extend(
+                fs::read_dir(&path).expect(WRITTEN_BY_CAMPAIGN).map(|entry| entry.expect(WRITTEN_BY_CAMPAIGN).path()),
+            );
         } else {
-            files.insert(path.strip_prefix(folder).expect(HERE).display().to_string(), fs::read(&path).expect(HERE));
+            files.insert(
+                path.strip_prefix(dir).expect(WRITTEN_BY_CAMPAIGN).display().to_string(),
+                fs::read(&path).expect(WRITTEN_BY_CAMPAIGN),
+            );
         }
     }
     files
 }
 
 #[test]
-fn a_run_that_hangs_aborts_or_takes_all_memory_is_named_and_the_campaign_goes_on() {
-    let at = tempfile::tempdir().unwrap();
+fn campaign_reports_hangs_aborts_and_out_of_memory_runs_and_continues() {
+    let work_dir = tempfile::tempdir().unwrap();
     let systems = "planted-hang,planted-abort,planted-hog,planted-panic,redis";
-    let bounds = ["--run-timeout", "6s", "--memory", "300", "--jobs", "2"];
-    let cells = ["--systems", systems, "--workloads", "register", "--nemeses", "none", "--seeds", "0..1"];
-    let said_all = campaign(at.path(), &[&cells[..], &bounds].concat(), 70);
-    assert_fits_the_schema(&at.path().join("c"));
-    let outcome = outcome(&at.path().join("c"));
-    let kinds: Vec<(&str, &str, u64)> =
-        outcome.unfinished.iter().map(|one| (one.first.cell.system.as_str(), one.kind.as_str(), one.runs)).collect();
+    let limit_args = ["--run-timeout", "6s", "--memory", "300", "--jobs", "2"];
+    let scenario_args = ["--systems", systems, "--workloads", "register", "--nemeses", "none", "--seeds", "0..1"];
+    let output = run_campaign(work_dir.path(), &[&scenario_args[..], &limit_args].concat(), 70);
+    assert_results_match_schema(&work_dir.path().join("c"));
+    let outcome = read_outcome(&work_dir.path().join("c"));
+    let kinds: Vec<(&str, &str, u64)> = outcome
+        .unfinished
+        .iter()
+        .map(|unfinished| (unfinished.first.cell.system.as_str(), unfinished.kind.as_str(), unfinished.runs))
+        .collect();
     assert_eq!(
         kinds,
         [("planted-abort", "abort", 1), ("planted-hang", "hang", 1), ("planted-hog", "out-of-memory", 1)]
@@ -99,255 +108,289 @@ fn a_run_that_hangs_aborts_or_takes_all_memory_is_named_and_the_campaign_goes_on
     let abort = &outcome.unfinished[0];
     assert!(abort.why.contains("n2 has had enough"), "{}", abort.why);
     assert!(abort.command.contains("run planted-abort ") && abort.command.ends_with("--seed 0"), "{}", abort.command);
-    assert_eq!((outcome.of_system("redis").valid, outcome.of_system("redis").runs()), (1, 1));
-    let found: Vec<String> = outcome.findings.iter().map(|finding| finding.signature.to_string()).collect();
-    assert_eq!(found, ["planted-panic/no-panic/panic"]);
-    assert!(said_all.contains("6 s of real time") && said_all.contains("300 MiB"), "{said_all}");
+    assert_eq!((outcome.tally_for_system("redis").valid, outcome.tally_for_system("redis").runs()), (1, 1));
+    let signatures: Vec<String> = outcome.findings.iter().map(|finding| finding.signature.to_string()).collect();
+    assert_eq!(signatures, ["planted-panic/no-panic/panic"]);
+    assert!(output.contains("6 s of real time") && output.contains("300 MiB"), "{output}");
 }
 
 #[test]
-fn two_shards_merge_to_what_one_machine_writes_byte_for_byte() {
-    let (one, two) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
-    let cells =
+fn merged_shards_are_byte_identical_to_an_unsharded_campaign() {
+    let (unsharded_dir, sharded_dir) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let scenario_args =
         ["--systems", "redis-everysec,redis", "--workloads", "set", "--nemeses", "none,power-loss", "--seeds", "3..7"];
-    campaign(one.path(), &cells, 1);
+    run_campaign(unsharded_dir.path(), &scenario_args, 1);
     for shard in ["1/2", "2/2"] {
-        let folder = format!("shard-{}", &shard[..1]);
-        let mut arguments = [&["campaign"], &cells[..], SMALL, &["--shard", shard]].concat();
-        let out = arguments.iter().position(|argument| *argument == "c").unwrap();
-        arguments[out] = &folder;
-        let said = ended(command(two.path()).args(arguments)).said();
-        assert!(said.contains(&format!("verdict  invalid, shard {shard}")), "{said}");
-        let read = |name: &str| fs::read_to_string(two.path().join(&folder).join(name)).expect(HERE);
+        let dir = format!("shard-{}", &shard[..1]);
+        let mut arguments = [&["campaign"], &scenario_args[..], SMALL_CAMPAIGN_ARGS, &["--shard", shard]].concat();
+        let out_index = arguments.iter().position(|argument| *argument == "c").unwrap();
+        arguments[out_index] = &dir;
+        let output = run_to_completion(netsplit_command(sharded_dir.path()).args(arguments)).combined_output();
+        assert!(output.contains(&format!("verdict  invalid, shard {shard}")), "{output}");
+        let read =
+            |name: &str| fs::read_to_string(sharded_dir.path().join(&dir).join(name)).expect(WRITTEN_BY_CAMPAIGN);
         assert!(read("results.json").contains(shard));
         assert!(read("summary.md").starts_with(&format!("# netsplit campaign `campaign`: invalid, shard {shard}")));
         assert!(read("junit.xml").contains(&format!("name=\"shard {shard}\"")));
     }
-    netsplit(two.path(), &["merge", "shard-2", "shard-1", "--out", "c"], 1);
-    let (whole, merged) = (files(&one.path().join("c")), files(&two.path().join("c")));
-    assert_eq!(whole.keys().collect::<Vec<_>>(), merged.keys().collect::<Vec<_>>());
-    let different: Vec<&String> =
-        whole.iter().filter(|(name, bytes)| merged[*name] != **bytes).map(|(name, _)| name).collect();
-    assert!(different.is_empty(), "{different:?}");
-    assert!(whole.keys().any(|name| name.ends_with("capsule.json")), "a finding was kept: {:?}", whole.keys());
-    let half = ended(command(two.path()).args(["merge", "shard-1", "--out", "half"]));
-    let said = half.said();
-    assert!([1, 2].contains(&half.code), "expected exit code 1 or 2, got {}: {said}", half.code);
-    assert!(said.contains("missing shards: 2/2") && said.contains("missing runs: "), "{said}");
-    let said = netsplit(two.path(), &["merge", "shard-1", "shard-1", "--out", "twice"], 64);
-    assert!(said.contains("was given twice"), "{said}");
+    run_netsplit(sharded_dir.path(), &["merge", "shard-2", "shard-1", "--out", "c"], 1);
+    let (unsharded_files, merged_files) =
+        (read_all_files(&unsharded_dir.path().join("c")), read_all_files(&sharded_dir.path().join("c")));
+    assert_eq!(unsharded_files.keys().collect::<Vec<_>>(), merged_files.keys().collect::<Vec<_>>());
+    let differing_files: Vec<&String> =
+        unsharded_files.iter().filter(|(name, bytes)| merged_files[*name] != **bytes).map(|(name, _)| name).collect();
+    assert!(differing_files.is_empty(), "{differing_files:?}");
+    assert!(
+        unsharded_files.keys().any(|name| name.ends_with("capsule.json")),
+        "a finding was kept: {:?}",
+        unsharded_files.keys()
+    );
+    let partial_merge =
+        run_to_completion(netsplit_command(sharded_dir.path()).args(["merge", "shard-1", "--out", "half"]));
+    let output = partial_merge.combined_output();
+    assert!([1, 2].contains(&partial_merge.code), "expected exit code 1 or 2, got {}: {output}", partial_merge.code);
+    assert!(output.contains("missing shards: 2/2") && output.contains("missing runs: "), "{output}");
+    let output = run_netsplit(sharded_dir.path(), &["merge", "shard-1", "shard-1", "--out", "twice"], 64);
+    assert!(output.contains("was given twice"), "{output}");
     // What an earlier version left is merged like today's; a later one may draw other plans.
     for (version, code) in [("0.1.0", 1), ("99.0.0", 64)] {
         for shard in ["shard-1", "shard-2"] {
-            let path = two.path().join(shard).join("campaign.json");
-            let mut spec: serde_json::Value = serde_json::from_slice(&fs::read(&path).expect(HERE)).expect(HERE);
+            let path = sharded_dir.path().join(shard).join("campaign.json");
+            let mut spec: serde_json::Value =
+                serde_json::from_slice(&fs::read(&path).expect(WRITTEN_BY_CAMPAIGN)).expect(WRITTEN_BY_CAMPAIGN);
             spec["netsplit"] = version.into();
             fs::write(&path, spec.to_string()).expect("the file is writable");
         }
-        let said = netsplit(two.path(), &["merge", "shard-1", "shard-2", "--out", "old"], code);
-        assert!(code == 1 || said.contains("netsplit 99.0.0 started this campaign"), "{said}");
+        let output = run_netsplit(sharded_dir.path(), &["merge", "shard-1", "shard-2", "--out", "old"], code);
+        assert!(code == 1 || output.contains("netsplit 99.0.0 started this campaign"), "{output}");
     }
 }
 
 #[test]
-fn a_campaign_that_was_torn_goes_on_to_the_same_bytes() {
-    let at = tempfile::tempdir().unwrap();
-    let cells = ["--systems", "redis-stale-cache", "--workloads", "register", "--nemeses", "none", "--seeds", "0..3"];
-    campaign(at.path(), &cells, 1);
-    let folder = at.path().join("c");
-    let whole = files(&folder);
+fn resumed_campaign_writes_identical_files() {
+    let work_dir = tempfile::tempdir().unwrap();
+    let scenario_args =
+        ["--systems", "redis-stale-cache", "--workloads", "register", "--nemeses", "none", "--seeds", "0..3"];
+    run_campaign(work_dir.path(), &scenario_args, 1);
+    let campaign_dir = work_dir.path().join("c");
+    let original_files = read_all_files(&campaign_dir);
     // As a machine that lost power leaves it: half a line, and nothing after it.
-    let runs = fs::read(folder.join("runs.jsonl")).unwrap();
-    fs::write(folder.join("runs.jsonl"), &runs[..runs.len() * 2 / 3]).unwrap();
-    fs::remove_file(folder.join("results.json")).unwrap();
-    let said = campaign(at.path(), &cells, 64);
-    assert!(said.contains("add --resume to continue"), "{said}");
-    let said = campaign(at.path(), &[&cells[..], &["--resume"]].concat(), 1);
-    assert!(said.contains("runs already completed"), "{said}");
-    assert!(files(&folder) == whole, "the resumed campaign wrote different files");
-    let said = campaign(at.path(), &["--systems", "raft", "--seeds", "0..3", "--resume"], 64);
-    assert!(said.contains("a different campaign"), "{said}");
+    let runs = fs::read(campaign_dir.join("runs.jsonl")).unwrap();
+    fs::write(campaign_dir.join("runs.jsonl"), &runs[..runs.len() * 2 / 3]).unwrap();
+    fs::remove_file(campaign_dir.join("results.json")).unwrap();
+    let output = run_campaign(work_dir.path(), &scenario_args, 64);
+    assert!(output.contains("add --resume to continue"), "{output}");
+    let output = run_campaign(work_dir.path(), &[&scenario_args[..], &["--resume"]].concat(), 1);
+    assert!(output.contains("runs already completed"), "{output}");
+    assert!(read_all_files(&campaign_dir) == original_files, "the resumed campaign wrote different files");
+    let output = run_campaign(work_dir.path(), &["--systems", "raft", "--seeds", "0..3", "--resume"], 64);
+    assert!(output.contains("a different campaign"), "{output}");
 }
 
 #[test]
-fn a_leak_of_real_time_is_found_by_the_runs_that_two_processes_do() {
-    let at = tempfile::tempdir().unwrap();
-    let cells = ["--systems", "planted-real-clock", "--workloads", "register", "--nemeses", "none", "--seeds", "0..60"];
-    let said = campaign(at.path(), &cells, 70);
-    assert!(said.contains("were not deterministic (first: planted-real-clock/register/none"), "{said}");
-    let again = outcome(&at.path().join("c")).again;
-    assert_eq!((again.runs, again.differing), (3, 3), "canary runs are not repeated, and every repeat differs");
+fn repeating_runs_in_a_second_process_detects_real_clock_use() {
+    let work_dir = tempfile::tempdir().unwrap();
+    let scenario_args =
+        ["--systems", "planted-real-clock", "--workloads", "register", "--nemeses", "none", "--seeds", "0..60"];
+    let output = run_campaign(work_dir.path(), &scenario_args, 70);
+    assert!(output.contains("were not deterministic (first: planted-real-clock/register/none"), "{output}");
+    let repeats = read_outcome(&work_dir.path().join("c")).again;
+    assert_eq!((repeats.runs, repeats.differing), (3, 3), "canary runs are not repeated, and every repeat differs");
 }
 
 #[test]
-fn what_ci_shows_is_written_where_it_looks() {
-    let at = tempfile::tempdir().unwrap();
-    let cells = ["--systems", "redis-stale-cache", "--workloads", "register", "--nemeses", "none", "--seeds", "0..1"];
-    let summary = at.path().join("step.md");
+fn writes_ci_annotations_step_summary_and_junit_report() {
+    let work_dir = tempfile::tempdir().unwrap();
+    let scenario_args =
+        ["--systems", "redis-stale-cache", "--workloads", "register", "--nemeses", "none", "--seeds", "0..1"];
+    let summary = work_dir.path().join("step.md");
     fs::write(&summary, "before\n").unwrap();
-    let mut command = command(at.path());
+    let mut command = netsplit_command(work_dir.path());
     command.env("GITHUB_ACTIONS", "true").env("GITHUB_STEP_SUMMARY", &summary);
-    command.arg("campaign").args(cells).args(SMALL).args(["--issues", "--dry-run"]);
-    let said = ended_with(1, &mut command).said();
-    assert!(said.contains("::error title=netsplit campaign campaign::redis-stale-cache/"), "{said}");
+    command.arg("campaign").args(scenario_args).args(SMALL_CAMPAIGN_ARGS).args(["--issues", "--dry-run"]);
+    let output = run_expecting_exit(1, &mut command).combined_output();
+    assert!(output.contains("::error title=netsplit campaign campaign::redis-stale-cache/"), "{output}");
     assert!(
-        said.contains("issue    netsplit: redis-stale-cache/") && said.contains("netsplit run redis-stale-cache "),
-        "{said}"
+        output.contains("issue    netsplit: redis-stale-cache/") && output.contains("netsplit run redis-stale-cache "),
+        "{output}"
     );
     let summary = fs::read_to_string(summary).unwrap();
     assert!(summary.starts_with("before\n# netsplit campaign") && summary.contains("## Findings"), "{summary}");
-    assert_fits_the_schema(&at.path().join("c"));
-    let junit = fs::read_to_string(at.path().join("c/junit.xml")).unwrap();
+    assert_results_match_schema(&work_dir.path().join("c"));
+    let junit = fs::read_to_string(work_dir.path().join("c/junit.xml")).unwrap();
     let failure = junit.split("<failure message=\"").nth(1).expect("a stale read fails");
     let (message, text) = failure.split_once("\">").expect("the message ends");
     assert!(message.starts_with("redis-stale-cache/") && text.starts_with(message), "GitLab shows the text: {failure}");
     assert!(junit.ends_with("</testsuites>\n"), "{junit}");
-    assert_eq!(fs::read_dir(at.path().join("c/issues")).unwrap().count(), outcome(&at.path().join("c")).findings.len());
+    assert_eq!(
+        fs::read_dir(work_dir.path().join("c/issues")).unwrap().count(),
+        read_outcome(&work_dir.path().join("c")).findings.len()
+    );
 }
 
 /// A `gh` that answers a search by the text of issues, or by their titles, with what is in a file, and notes what it is asked.
 #[cfg(unix)]
-const GH: &str = "#!/bin/sh
+const FAKE_GH_SCRIPT: &str = "#!/bin/sh
 echo \"$*\" >>asked
 case \"$*\" in *in:body*) cat by-text.json ;; *in:title*) cat by-title.json ;; *create*) cat >>asked ;; esac
 ";
 
 #[cfg(unix)]
 #[test]
-fn a_finding_has_one_issue_whatever_its_title_is_by_now() {
+fn finding_keeps_a_single_issue_even_if_the_issue_is_renamed() {
     use std::os::unix::fs::PermissionsExt;
-    let at = tempfile::tempdir().unwrap();
-    let cells = ["--systems", "redis-stale-cache", "--workloads", "register", "--nemeses", "none", "--seeds", "0..1"];
-    campaign(at.path(), &cells, 1);
-    let (gh, path) = (at.path().join("bin/gh"), std::env::var("PATH").unwrap());
-    fs::create_dir(at.path().join("bin")).unwrap();
-    fs::write(&gh, GH).unwrap();
+    let work_dir = tempfile::tempdir().unwrap();
+    let scenario_args =
+        ["--systems", "redis-stale-cache", "--workloads", "register", "--nemeses", "none", "--seeds", "0..1"];
+    run_campaign(work_dir.path(), &scenario_args, 1);
+    let (gh, path) = (work_dir.path().join("bin/gh"), std::env::var("PATH").unwrap());
+    fs::create_dir(work_dir.path().join("bin")).unwrap();
+    fs::write(&gh, FAKE_GH_SCRIPT).unwrap();
     fs::set_permissions(&gh, fs::Permissions::from_mode(0o755)).unwrap();
-    let issues = |by_text: &str, by_title: &str| {
-        fs::write(at.path().join("by-text.json"), by_text).unwrap();
-        fs::write(at.path().join("by-title.json"), by_title).unwrap();
-        let mut command = command(at.path());
-        command.env("PATH", format!("{}:{path}", at.path().join("bin").display()));
-        ended_with(1, command.args(["merge", "c", "--out", "m", "--issues"])).said()
+    let sync_issues = |body_search_results: &str, title_search_results: &str| {
+        fs::write(work_dir.path().join("by-text.json"), body_search_results).unwrap();
+        fs::write(work_dir.path().join("by-title.json"), title_search_results).unwrap();
+        let mut command = netsplit_command(work_dir.path());
+        command.env("PATH", format!("{}:{path}", work_dir.path().join("bin").display()));
+        run_expecting_exit(1, command.args(["merge", "c", "--out", "m", "--issues"])).combined_output()
     };
-    assert!(issues("[]", "[]").contains("issue    opened: netsplit: redis-stale-cache/"));
-    let asked = fs::read_to_string(at.path().join("asked")).unwrap();
-    let searches = asked.lines().filter_map(|line| line.split_once("--search ")).map(|(_, search)| search);
-    assert!(searches.clone().count() >= 2 && searches.into_iter().all(|search| search.len() < 200), "{asked}");
-    let mark = asked.split("Finding ID: ").nth(1).expect("a new issue has a finding ID").split('.').next().unwrap();
-    let issue = |title: &str, body: &str| serde_json::json!([{ "title": title, "body": body }]).to_string();
-    assert!(issues(&issue("our cache is stale", &format!("Finding {mark}.")), "[]").contains("already open:"));
-    let title = asked
+    assert!(sync_issues("[]", "[]").contains("issue    opened: netsplit: redis-stale-cache/"));
+    let gh_log = fs::read_to_string(work_dir.path().join("asked")).unwrap();
+    let searches = gh_log.lines().filter_map(|line| line.split_once("--search ")).map(|(_, search)| search);
+    assert!(searches.clone().count() >= 2 && searches.into_iter().all(|search| search.len() < 200), "{gh_log}");
+    let finding_id =
+        gh_log.split("Finding ID: ").nth(1).expect("a new issue has a finding ID").split('.').next().unwrap();
+    let issue_json = |title: &str, body: &str| serde_json::json!([{ "title": title, "body": body }]).to_string();
+    assert!(
+        sync_issues(&issue_json("our cache is stale", &format!("Finding {finding_id}.")), "[]")
+            .contains("already open:")
+    );
+    let title = gh_log
         .split("--title ")
         .nth(1)
         .and_then(|rest| rest.split(" --body-file").next())
         .expect("the issue has a title");
-    assert!(issues("[]", &issue(title, "as 0.1.0 wrote it")).contains("already open:"));
-    assert!(issues("[]", &issue("netsplit: another", "")).contains("opened:"));
+    assert!(sync_issues("[]", &issue_json(title, "as 0.1.0 wrote it")).contains("already open:"));
+    assert!(sync_issues("[]", &issue_json("netsplit: another", "")).contains("opened:"));
     // Tonight the service has no such bug: its issue is closed.
-    let results = fs::read_to_string(at.path().join("m/results.json")).expect(HERE);
-    let (capsule, mended) =
-        (format!("m/{}/capsule.json", outcome(&at.path().join("m")).findings[0].folder.clone().expect(HERE)), "redis");
-    let stored = fs::read_to_string(at.path().join(&capsule)).expect(HERE);
-    fs::write(at.path().join(&capsule), stored.replace("\"redis-stale-cache\"", "\"redis\"")).unwrap();
-    fs::write(at.path().join("m/results.json"), results.replace("\"redis-stale-cache\"", "\"redis\"")).unwrap();
+    let results = fs::read_to_string(work_dir.path().join("m/results.json")).expect(WRITTEN_BY_CAMPAIGN);
+    let (capsule, fixed_system) = (
+        format!(
+            "m/{}/capsule.json",
+            read_outcome(&work_dir.path().join("m")).findings[0].folder.clone().expect(WRITTEN_BY_CAMPAIGN)
+        ),
+        "redis",
+    );
+    let capsule_json = fs::read_to_string(work_dir.path().join(&capsule)).expect(WRITTEN_BY_CAMPAIGN);
+    fs::write(work_dir.path().join(&capsule), capsule_json.replace("\"redis-stale-cache\"", "\"redis\"")).unwrap();
+    fs::write(work_dir.path().join("m/results.json"), results.replace("\"redis-stale-cache\"", "\"redis\"")).unwrap();
     let title = "netsplit: redis/linearizable/stale-read under no fault";
-    campaign(at.path(), &["--systems", mended, "--workloads", "register", "--nemeses", "none", "--seeds", "0..1"], 0);
-    let mark = &format!("{:x}", <sha2::Sha256 as sha2::Digest>::digest(title))[..16];
+    run_campaign(
+        work_dir.path(),
+        &["--systems", fixed_system, "--workloads", "register", "--nemeses", "none", "--seeds", "0..1"],
+        0,
+    );
+    let finding_id = &format!("{:x}", <sha2::Sha256 as sha2::Digest>::digest(title))[..16];
     fs::write(
-        at.path().join("by-text.json"),
-        issue("ours", &format!("Finding {mark}.")).replace("{\"", "{\"number\":7,\""),
+        work_dir.path().join("by-text.json"),
+        issue_json("ours", &format!("Finding {finding_id}.")).replace("{\"", "{\"number\":7,\""),
     )
     .unwrap();
-    let close = |path: &str, code: i32| {
-        let mut command = command(at.path());
+    let close_issues = |path: &str, code: i32| {
+        let mut command = netsplit_command(work_dir.path());
         command.env("PATH", path).args(["merge", "c", "--out", "again", "--since", "m", "--issues"]);
-        ended_with(code, &mut command).said()
+        run_expecting_exit(code, &mut command).combined_output()
     };
-    let said = close(&format!("{}:{path}", at.path().join("bin").display()), 0);
-    assert!(said.contains("fixed    1: redis/linearizable/stale-read") && said.contains("issue    closed: "), "{said}");
+    let output = close_issues(&format!("{}:{path}", work_dir.path().join("bin").display()), 0);
     assert!(
-        fs::read_to_string(at.path().join("asked")).unwrap().contains("issue close 7 --comment Closed by netsplit.")
+        output.contains("fixed    1: redis/linearizable/stale-read") && output.contains("issue    closed: "),
+        "{output}"
     );
-    assert!(close("/nowhere", 70).contains("the GitHub CLI (`gh`) is not installed"));
+    assert!(
+        fs::read_to_string(work_dir.path().join("asked"))
+            .unwrap()
+            .contains("issue close 7 --comment Closed by netsplit.")
+    );
+    assert!(close_issues("/nowhere", 70).contains("the GitHub CLI (`gh`) is not installed"));
 }
 
 #[test]
-fn a_kept_capsule_with_another_run_is_a_note_and_one_that_can_t_be_run_is_no_pass() {
-    let at = tempfile::tempdir().unwrap();
-    let kept = at.path().join("netsplit-regressions");
-    fs::create_dir(&kept).unwrap();
-    let run = ["run", "--nemesis", "none", "--time-limit", "1s", "--nodes", "2", "--clients", "2", "--out", "r"];
-    netsplit(at.path(), &run, 0);
-    let capsule = fs::read_to_string(resolve_latest(&at.path().join("r/latest/capsule.json"))).unwrap();
-    let put = |name: &str, text: &str| fs::write(kept.join(name), text).unwrap();
+fn regression_test_with_a_changed_trace_passes_but_an_unrunnable_test_fails() {
+    let work_dir = tempfile::tempdir().unwrap();
+    let regressions_dir = work_dir.path().join("netsplit-regressions");
+    fs::create_dir(&regressions_dir).unwrap();
+    let run_args = ["run", "--nemesis", "none", "--time-limit", "1s", "--nodes", "2", "--clients", "2", "--out", "r"];
+    run_netsplit(work_dir.path(), &run_args, 0);
+    let capsule = fs::read_to_string(resolve_latest(&work_dir.path().join("r/latest/capsule.json"))).unwrap();
+    let write_regression = |name: &str, text: &str| fs::write(regressions_dir.join(name), text).unwrap();
     let digest = capsule.split("\"digest\": \"").nth(1).unwrap()[..64].to_owned();
-    put("same.json", &capsule);
-    put("changed.json", &capsule.replace(&digest, &"0".repeat(64)));
-    let needed = r#"{ "node": "n1", "op": { "f": "read", "key": "nobody's" }, "answered": true }"#;
-    let bug = format!("\"bug\": {{ \"operations\": [{needed}] }}, \"plan\": {{");
-    put("unreached.json", &capsule.replace(&digest, &"0".repeat(64)).replacen("\"plan\": {", &bug, 1));
-    let cells = ["--systems", "redis", "--workloads", "register", "--nemeses", "none", "--seeds", "0..1"];
-    let said = campaign(at.path(), &cells, 0);
-    assert!(said.contains("warning  regression test unreached.json") && said.contains("was not sent"), "{said}");
-    let junit = fs::read_to_string(at.path().join("c/junit.xml")).expect(HERE);
+    write_regression("same.json", &capsule);
+    write_regression("changed.json", &capsule.replace(&digest, &"0".repeat(64)));
+    let required_operation = r#"{ "node": "n1", "op": { "f": "read", "key": "nobody's" }, "answered": true }"#;
+    let bug = format!("\"bug\": {{ \"operations\": [{required_operation}] }}, \"plan\": {{");
+    write_regression("unreached.json", &capsule.replace(&digest, &"0".repeat(64)).replacen("\"plan\": {", &bug, 1));
+    let scenario_args = ["--systems", "redis", "--workloads", "register", "--nemeses", "none", "--seeds", "0..1"];
+    let output = run_campaign(work_dir.path(), &scenario_args, 0);
+    assert!(output.contains("warning  regression test unreached.json") && output.contains("was not sent"), "{output}");
+    let junit = fs::read_to_string(work_dir.path().join("c/junit.xml")).expect(WRITTEN_BY_CAMPAIGN);
     assert!(junit.contains("<skipped message=\"none of 60 runs reached the conditions"), "{junit}");
-    fs::remove_file(kept.join("unreached.json")).unwrap();
-    put("old.json", &capsule.replacen("\"format\": ", "\"format\": 9", 1));
-    let said = campaign(at.path(), &cells, 70);
+    fs::remove_file(regressions_dir.join("unreached.json")).unwrap();
+    write_regression("old.json", &capsule.replacen("\"format\": ", "\"format\": 9", 1));
+    let output = run_campaign(work_dir.path(), &scenario_args, 70);
     assert!(
-        said.contains("replayed 3 regression tests: 0 failed, 1 could not run, 1 passed with a changed trace"),
-        "{said}"
+        output.contains("replayed 3 regression tests: 0 failed, 1 could not run, 1 passed with a changed trace"),
+        "{output}"
     );
     assert!(
-        said.contains("the bug did not reproduce") && said.contains("replay it with the build of netsplit"),
-        "{said}"
+        output.contains("the bug did not reproduce") && output.contains("replay it with the build of netsplit"),
+        "{output}"
     );
-    assert_fits_the_schema(&at.path().join("c"));
-    let said = netsplit(at.path(), &["campaign", "--renew"], 70);
+    assert_results_match_schema(&work_dir.path().join("c"));
+    let output = run_netsplit(work_dir.path(), &["campaign", "--renew"], 70);
     assert!(
-        said.replace('\\', "/").contains("renewed  netsplit-regressions/changed.json") && said.contains("skipped  "),
-        "{said}"
+        output.replace('\\', "/").contains("renewed  netsplit-regressions/changed.json")
+            && output.contains("skipped  "),
+        "{output}"
     );
-    fs::remove_file(kept.join("old.json")).unwrap();
-    assert!(campaign(at.path(), &cells, 0).contains("2 regression tests: 0 failed, 0 could not run"));
+    fs::remove_file(regressions_dir.join("old.json")).unwrap();
+    assert!(run_campaign(work_dir.path(), &scenario_args, 0).contains("2 regression tests: 0 failed, 0 could not run"));
 }
 
 #[test]
-fn a_kept_bug_is_red_as_long_as_it_is_there_and_says_since_which_commit() {
-    let at = tempfile::tempdir().unwrap();
+fn regression_test_fails_while_the_bug_exists_and_reports_its_commit() {
+    let work_dir = tempfile::tempdir().unwrap();
     let git = |arguments: &[&str]| {
         let mut git = Command::new("git");
-        git.current_dir(at.path()).args(["-c", "user.name=a", "-c", "user.email=a@example.com"]).args(arguments);
-        git.output().is_ok_and(|output| output.status.success())
+        git.current_dir(work_dir.path()).args(["-c", "user.name=a", "-c", "user.email=a@example.com"]).args(arguments);
+        git.output().is_ok_and(|git_output| git_output.status.success())
     };
     let has_git = git(&["init"]) && git(&["commit", "--allow-empty", "-m", "a cache"]);
-    let run = ["run", "--system", "redis-stale-cache", "--nemesis", "none", "--time-limit", "1s", "--nodes", "2"];
-    netsplit(at.path(), &[&run[..], &["--out", "r"]].concat(), 1);
-    let kept = "netsplit-regressions/stale-cache.json";
-    let said = netsplit(at.path(), &["replay", "r/latest", "--keep", kept], 1);
-    assert!(said.contains("for redis-stale-cache/linearizable/stale-read"), "{said}");
-    assert!(!has_git || said.contains(", at commit "), "{said}");
-    let said = netsplit(at.path(), &["replay", kept, "--shift", "1"], 1);
-    assert!(said.contains("verdict  invalid (variation 1 of") && said.contains("stale-read"), "{said}");
-    let said = netsplit(at.path(), &["replay", kept], 1);
-    assert!(said.contains("failed   redis-stale-cache/linearizable/stale-read reproduces"), "{said}");
-    let cells = ["--systems", "redis", "--workloads", "register", "--nemeses", "none", "--seeds", "0..1"];
-    let said = campaign(at.path(), &cells, 1);
+    let run_args = ["run", "--system", "redis-stale-cache", "--nemesis", "none", "--time-limit", "1s", "--nodes", "2"];
+    run_netsplit(work_dir.path(), &[&run_args[..], &["--out", "r"]].concat(), 1);
+    let regression_path = "netsplit-regressions/stale-cache.json";
+    let output = run_netsplit(work_dir.path(), &["replay", "r/latest", "--keep", regression_path], 1);
+    assert!(output.contains("for redis-stale-cache/linearizable/stale-read"), "{output}");
+    assert!(!has_git || output.contains(", at commit "), "{output}");
+    let output = run_netsplit(work_dir.path(), &["replay", regression_path, "--shift", "1"], 1);
+    assert!(output.contains("verdict  invalid (variation 1 of") && output.contains("stale-read"), "{output}");
+    let output = run_netsplit(work_dir.path(), &["replay", regression_path], 1);
+    assert!(output.contains("failed   redis-stale-cache/linearizable/stale-read reproduces"), "{output}");
+    let scenario_args = ["--systems", "redis", "--workloads", "register", "--nemeses", "none", "--seeds", "0..1"];
+    let output = run_campaign(work_dir.path(), &scenario_args, 1);
     assert!(
-        said.contains("redis-stale-cache/linearizable/stale-read reproduces") && said.contains("--shift 0"),
-        "{said}"
+        output.contains("redis-stale-cache/linearizable/stale-read reproduces") && output.contains("--shift 0"),
+        "{output}"
     );
-    assert!(!has_git || said.contains("recorded at commit "), "{said}");
-    let said = netsplit(at.path(), &["campaign", "--renew"], 70);
-    assert!(said.contains("skipped  ") && said.contains("fix the bug"), "{said}");
+    assert!(!has_git || output.contains("recorded at commit "), "{output}");
+    let output = run_netsplit(work_dir.path(), &["campaign", "--renew"], 70);
+    assert!(output.contains("skipped  ") && output.contains("fix the bug"), "{output}");
 }
 
 #[test]
-fn wrong_use_says_what_is_wrong_before_anything_starts() {
-    let at = tempfile::tempdir().unwrap();
-    fs::write(at.path().join("wrong.toml"), "sytems = [\"raft\"]\n").unwrap();
-    for (arguments, word) in [
+fn usage_errors_are_reported_before_the_campaign_starts() {
+    let work_dir = tempfile::tempdir().unwrap();
+    fs::write(work_dir.path().join("wrong.toml"), "sytems = [\"raft\"]\n").unwrap();
+    for (arguments, expected_error) in [
         (&["--systems", "rafd"][..], "did you mean `raft`"),
         (&["--seeds", "5.."], "has no end; add an end, or a time limit such as --budget"),
         (&["--systems", "quorum", "--nemeses", "amnesia"], "no scenarios to run"),
@@ -356,9 +399,9 @@ fn wrong_use_says_what_is_wrong_before_anything_starts() {
         (&["--regressions", "nowhere"], "is not a directory"),
         (&["--name", "../up"], "invalid campaign name"),
     ] {
-        let said = campaign(at.path(), arguments, 64);
-        assert!(said.contains(word), "{said}");
+        let output = run_campaign(work_dir.path(), arguments, 64);
+        assert!(output.contains(expected_error), "{output}");
     }
-    assert!(!at.path().join("c").exists());
-    assert!(netsplit(at.path(), &["merge", "nowhere"], 64).contains("campaign.json"));
+    assert!(!work_dir.path().join("c").exists());
+    assert!(run_netsplit(work_dir.path(), &["merge", "nowhere"], 64).contains("campaign.json"));
 }

@@ -22,63 +22,64 @@ use std::process::Command;
 use serde_json::Value as Json;
 use tempfile::TempDir;
 
-use crate::program::{ended_with, netsplit};
+use crate::program::{netsplit, run_expecting_exit};
 
 /// A folder with a `netsplit.toml`, and the scripts of these tests beside it.
 struct Project(TempDir);
 
 /// What a run printed, and its history.
 struct Run {
-    said: String,
+    output: String,
     events: Vec<Json>,
 }
 
 /// Fails unless a file of this Debian package is here.
 #[track_caller]
-fn needs(file: &str, package: &str) {
+fn require_package(file: &str, package: &str) {
     assert!(Path::new(file).exists(), "there is no {file}: apt-get install {package}");
 }
 
 impl Project {
-    fn new(file: &str) -> Project {
-        needs("/usr/bin/python3", "python3");
+    fn new(config: &str) -> Project {
+        require_package("/usr/bin/python3", "python3");
         Project(tempfile::tempdir().expect("a temporary directory can be created"))
-            .with("netsplit.toml", file)
-            .with("client.py", include_str!("own_server/client.py"))
-            .with("store.py", include_str!("own_server/store.py"))
+            .with_file("netsplit.toml", config)
+            .with_file("client.py", include_str!("own_server/client.py"))
+            .with_file("store.py", include_str!("own_server/store.py"))
     }
 
     /// Two nodes of `store.py` in a mode, with more keys, and more of both requests.
-    fn store(mode: &str, keys: &str, of_requests: &str) -> Project {
+    fn store_server(mode: &str, extra_config: &str, request_config: &str) -> Project {
         Project::new(&format!(
-            "nodes = 2\nstart = '1s'\ncommand = '/usr/bin/python3 -I -S store.py {{name}} {{n1}} {mode}'\n{keys}
-            [registers.write]\nput = '/{{key}}/{{value}}'\n{of_requests}\n[registers.read]\nget = '/{{key}}'\n{of_requests}"
+            "nodes = 2\nstart = '1s'\ncommand = '/usr/bin/python3 -I -S store.py {{name}} {{n1}} {mode}'\n{extra_config}
+            [registers.write]\nput = '/{{key}}/{{value}}'\n{request_config}\n[registers.read]\nget = '/{{key}}'\n{request_config}"
         ))
     }
 
     /// A run that loses updates of a counter: holders of its lease are stopped for longer than that. The nodes never speak with each other.
     fn with_lost_update() -> Project {
-        needs("/usr/bin/redis-server", "redis-server");
-        let file = "nodes = 2\nport = 6379\nstart = '1s'\nkeys = 1\ndeadline = '9s'\ncommand = 'redis-server --protected-mode no'
+        require_package("/usr/bin/redis-server", "redis-server");
+        let config = "nodes = 2\nport = 6379\nstart = '1s'\nkeys = 1\ndeadline = '9s'\ncommand = 'redis-server --protected-mode no'
             [client]\ncommand = '/usr/bin/python3 -I -S leased.py {n1}'\ndoes = ['counter']";
-        let project = Project::new(file).with("leased.py", include_str!("own_server/leased.py"));
+        let project = Project::new(config).with_file("leased.py", include_str!("own_server/leased.py"));
         let project = project.with_fault("at = '3500ms'\nfor = '5s'\npause = 'n2'");
-        let size = "--time-limit 9s --clients 12 --rate 4 --seed 0 --jobs 1 --no-shrink";
-        ended_with(
+        let size_args = "--time-limit 9s --clients 12 --rate 4 --seed 0 --jobs 1 --no-shrink";
+        run_expecting_exit(
             1,
-            &mut project.netsplit(&format!("run --cluster netsplit.toml --out runs --schedule faults.toml {size}")),
+            &mut project
+                .netsplit(&format!("run --cluster netsplit.toml --out runs --schedule faults.toml {size_args}")),
         );
         project
     }
 
     /// With another text in the place of a part of its file.
-    fn changed(self, part: &str, other: &str) -> Project {
-        let file = self.read("netsplit.toml");
-        assert!(file.contains(part), "{part}");
-        self.with("netsplit.toml", &file.replace(part, other))
+    fn replace_in_config(self, old_text: &str, new_text: &str) -> Project {
+        let config = self.read("netsplit.toml");
+        assert!(config.contains(old_text), "{old_text}");
+        self.with_file("netsplit.toml", &config.replace(old_text, new_text))
     }
 
-    fn with(self, name: &str, text: &str) -> Project {
+    fn with_file(self, name: &str, text: &str) -> Project {
         let path = self.0.path().join(name);
         fs::create_dir_all(path.parent().expect("the path has a parent")).expect("the directory is writable");
         fs::write(path, text).expect("the directory is writable");
@@ -87,7 +88,7 @@ impl Project {
 
     /// With one fault, as a schedule has it.
     fn with_fault(self, fault: &str) -> Project {
-        self.with("faults.toml", &format!("[[fault]]\n{fault}"))
+        self.with_file("faults.toml", &format!("[[fault]]\n{fault}"))
     }
 
     fn netsplit(&self, arguments: &str) -> Command {
@@ -96,11 +97,11 @@ impl Project {
         command
     }
 
-    fn command(&self, more: &str) -> Command {
-        let faults =
+    fn run_command(&self, extra_args: &str) -> Command {
+        let fault_args =
             if self.0.path().join("faults.toml").exists() { "--schedule faults.toml" } else { "--nemesis none" };
-        let size = "--time-limit 3s --clients 3 --rate 40 --seed 0 --jobs 1 --no-shrink";
-        self.netsplit(&format!("run --cluster netsplit.toml --out runs {size} {faults} {more}"))
+        let size_args = "--time-limit 3s --clients 3 --rate 40 --seed 0 --jobs 1 --no-shrink";
+        self.netsplit(&format!("run --cluster netsplit.toml --out runs {size_args} {fault_args} {extra_args}"))
     }
 
     /// A run that must end with `code`.
@@ -110,10 +111,10 @@ impl Project {
     }
 
     #[track_caller]
-    fn run_with(&self, code: i32, more: &str) -> Run {
-        let said = ended_with(code, &mut self.command(more)).said();
+    fn run_with(&self, code: i32, extra_args: &str) -> Run {
+        let output = run_expecting_exit(code, &mut self.run_command(extra_args)).combined_output();
         let events = self.read("runs/latest/history.jsonl").lines().map(serde_json::from_str).collect::<Result<_, _>>();
-        Run { said, events: events.expect("a history is JSON") }
+        Run { output, events: events.expect("a history is JSON") }
     }
 
     fn read(&self, name: &str) -> String {
@@ -123,10 +124,10 @@ impl Project {
 
 impl Run {
     #[track_caller]
-    fn says(&self, text: &str) -> &Run {
+    fn assert_output_contains(&self, text: &str) -> &Run {
         // The summary of a run wraps its lines.
-        let unwrapped = self.said.replace("\n          ", " ");
-        assert!(self.said.contains(text) || unwrapped.contains(text), "`{text}` is not in:\n{}", self.said);
+        let unwrapped = self.output.replace("\n          ", " ");
+        assert!(self.output.contains(text) || unwrapped.contains(text), "`{text}` is not in:\n{}", self.output);
         self
     }
 

@@ -2,7 +2,7 @@
 
 #![cfg(all(target_os = "linux", target_arch = "x86_64"))]
 
-use crate::program::ended_with;
+use crate::program::run_expecting_exit;
 
 #[test]
 fn a_container_that_forbids_ptrace_is_recognized() {
@@ -21,8 +21,8 @@ os.execv(sys.argv[2], sys.argv[2:])
     // Container runtimes deny a system call with EPERM or ENOSYS.
     for (errno, code, arguments) in [("1", 0, &["doctor"][..]), ("38", 70, &["run", "--cluster", config])] {
         let mut command = std::process::Command::new("/usr/bin/python3");
-        command.args(["-c", WITHOUT_PTRACE, errno, crate::program::PROGRAM]).args(arguments);
-        let output = ended_with(code, command.current_dir(directory.path())).said();
+        command.args(["-c", WITHOUT_PTRACE, errno, crate::program::NETSPLIT_BINARY]).args(arguments);
+        let output = run_expecting_exit(code, command.current_dir(directory.path())).combined_output();
         assert!(output.contains("needs ptrace") && output.contains("--real-time"), "{output}");
     }
 }

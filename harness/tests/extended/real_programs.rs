@@ -4,69 +4,72 @@
 
 use std::path::Path;
 
-use netsplit::cluster::ready_made::READY_MADE;
+use netsplit::cluster::ready_made::BUILT_IN_CLUSTERS;
 
-use crate::program::{self, Ended};
+use crate::program::{self, CommandOutput};
 
 /// What a file of the examples describes.
-fn example(name: &str) -> String {
+fn example_config_path(name: &str) -> String {
     format!("{}/examples/{name}/netsplit.toml", env!("CARGO_MANIFEST_DIR"))
 }
 
 /// A command of netsplit in its folder, away from the capsules that this package keeps.
-fn run(arguments: &str, out: &Path) -> Ended {
-    let ended = program::ended(program::netsplit().args(arguments.split(' ')).arg("--out").arg(out).current_dir(out));
+fn run_or_skip(arguments: &str, out: &Path) -> CommandOutput {
+    let result = program::run_to_completion(
+        program::netsplit().args(arguments.split(' ')).arg("--out").arg(out).current_dir(out),
+    );
     let problems = ["needs ptrace", "is not installed", "needs native x86-64 Linux"];
-    assert!(!problems.iter().any(|problem| ended.stderr.contains(problem)), "{}", ended.stderr);
-    println!("{arguments}\n{}", ended.said());
-    ended
+    assert!(!problems.iter().any(|problem| result.stderr.contains(problem)), "{}", result.stderr);
+    println!("{arguments}\n{}", result.combined_output());
+    result
 }
 
 /// Panics unless the programs of a built-in server are installed.
 #[track_caller]
 fn require_server(system: &str) {
-    let server = READY_MADE.iter().find(|one| one.name == system).expect("the server is built in");
-    if let Some(program) = server.missing() {
+    let server = BUILT_IN_CLUSTERS.iter().find(|server| server.name == system).expect("the server is built in");
+    if let Some(program) = server.first_missing_dependency() {
         panic!("this test needs `{program}`; install it with `.ci/install`");
     }
 }
 
 /// The exit code of some seeds of a ready-made cluster.
-fn verdict(system: &str, arguments: &str) -> i32 {
+fn run_builtin_server(system: &str, arguments: &str) -> i32 {
     require_server(system);
     let out = tempfile::tempdir().expect("a temporary directory can be created");
-    run(&format!("run --system {system} --time-limit 8s --no-shrink {arguments}"), out.path()).code
+    run_or_skip(&format!("run --system {system} --time-limit 8s --no-shrink {arguments}"), out.path()).code
 }
 
 #[track_caller]
-fn check(system: &str, arguments: &str, expected: i32) {
-    assert_eq!(verdict(system, arguments), expected, "{system}");
+fn assert_exit_code(system: &str, arguments: &str, expected: i32) {
+    assert_eq!(run_builtin_server(system, arguments), expected, "{system}");
 }
 
 #[test]
-fn a_power_loss_takes_from_redis_what_it_did_not_sync() {
-    check("redis-server", "--workload set --nemesis power-loss --seed 0..2", 0);
-    check("redis-server-everysec", "--workload set --nemesis power-loss --seed 0..2", 1);
+fn redis_loses_unsynced_writes_on_power_loss() {
+    assert_exit_code("redis-server", "--workload set --nemesis power-loss --seed 0..2", 0);
+    assert_exit_code("redis-server-everysec", "--workload set --nemesis power-loss --seed 0..2", 1);
 }
 
 /// Nobody reaches the first master for as long as a failover takes.
-const ISOLATED: &str = "[[fault]]\nat = '14s'\nfor = '7s'\nisolate = ['n1']\nkind = 'drop'\n";
+const ISOLATE_MASTER_SCHEDULE: &str = "[[fault]]\nat = '14s'\nfor = '7s'\nisolate = ['n1']\nkind = 'drop'\n";
 
 #[test]
 fn redis_loses_acknowledged_writes_at_a_failover() {
-    let folder = tempfile::tempdir().unwrap();
-    let schedule = folder.path().join("schedule.toml");
-    std::fs::write(&schedule, ISOLATED).unwrap();
-    check("redis-sentinel", &format!("--schedule {} --seed 0..2", schedule.display()), 1);
-    check("redis-cluster", &format!("--schedule {} --seed 0", schedule.display()), 1);
+    let dir = tempfile::tempdir().unwrap();
+    let schedule = dir.path().join("schedule.toml");
+    std::fs::write(&schedule, ISOLATE_MASTER_SCHEDULE).unwrap();
+    assert_exit_code("redis-sentinel", &format!("--schedule {} --seed 0..2", schedule.display()), 1);
+    assert_exit_code("redis-cluster", &format!("--schedule {} --seed 0", schedule.display()), 1);
 }
 
-const BLACKOUT: &str = "[[fault]]\nat = '15s'\nfor = '1s'\npower-loss = ['n1', 'n2', 'n3']\ntorn_permille = 0\n";
+const POWER_LOSS_SCHEDULE: &str =
+    "[[fault]]\nat = '15s'\nfor = '1s'\npower-loss = ['n1', 'n2', 'n3']\ntorn_permille = 0\n";
 
 /// An answer that comes twice acknowledged the next message, which then looked lost.
 #[test]
-fn the_client_of_nats_takes_no_answer_for_that_to_a_later_request() {
-    let server = r#"
+fn nats_client_does_not_match_a_duplicate_response_to_a_later_request() {
+    let fake_server_script = r#"
 import json, socket, subprocess, sys
 listener = socket.create_server(("127.0.0.1", 0))
 asked = json.dumps({"address": "%s:%d" % listener.getsockname(), "f": "add", "value": 1}) + "\n"
@@ -80,93 +83,106 @@ wire.send(2 * (b'MSG %s 1 9\r\n{"seq":1}\r\n' % inbox))
 client.wait()
 "#;
     let client = concat!(env!("CARGO_MANIFEST_DIR"), "/programs/src/cluster/ready_made/nats.py");
-    let said = program::ended(std::process::Command::new("/usr/bin/python3").args(["-c", server, client])).stdout;
-    assert_eq!(said.lines().map(|line| line.contains("\"ok\"")).collect::<Vec<_>>(), [true, false], "{said}");
+    let stdout = program::run_to_completion(std::process::Command::new("/usr/bin/python3").args([
+        "-c",
+        fake_server_script,
+        client,
+    ]))
+    .stdout;
+    assert_eq!(stdout.lines().map(|line| line.contains("\"ok\"")).collect::<Vec<_>>(), [true, false], "{stdout}");
 }
 
 #[test]
-fn the_cure_of_a_ready_made_server_is_tried_on_its_small_run() {
+fn report_tries_the_fixed_variant_of_a_built_in_server() {
     let out = tempfile::tempdir().unwrap();
     let fault = "[[fault]]\nat = '3800ms'\nfor = '100ms'\npower-loss = 'n1'\ntorn_permille = 0\n";
     std::fs::write(out.path().join("faults.toml"), fault).unwrap();
     let arguments = "run --system redis-server-everysec --schedule faults.toml --time-limit 1s --rate 20 --no-shrink";
-    let ended = run(arguments, out.path());
+    let result = run_or_skip(arguments, out.path());
     let report = std::fs::read_to_string(out.path().join("latest/report.md")).unwrap();
     assert!(
-        ended.code == 1
+        result.code == 1
             && report.contains("The variant redis-server has this fix and passes with the same operations and faults"),
         "{report}"
     );
 }
 
 #[test]
-fn a_power_loss_takes_what_nats_acknowledged_and_the_capsule_brings_its_own_client() {
+fn nats_loses_acknowledged_writes_on_power_loss_and_the_capsule_includes_the_client() {
     require_server("nats");
-    let (out, elsewhere) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
-    std::fs::write(out.path().join("faults.toml"), BLACKOUT).unwrap();
+    let (out, replay_dir) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    std::fs::write(out.path().join("faults.toml"), POWER_LOSS_SCHEDULE).unwrap();
     let arguments = "run --system nats --schedule faults.toml --time-limit 4s --date 2026-12-24 --no-shrink";
-    let ended = run(arguments, out.path());
-    assert_eq!(ended.code, 1);
+    let result = run_or_skip(arguments, out.path());
+    assert_eq!(result.code, 1);
     let capsule = out.path().join("latest/capsule.json");
-    let replayed = program::ended(program::netsplit().arg("replay").arg(capsule).current_dir(elsewhere.path()));
-    assert_eq!(replayed.code, 1, "{}", replayed.said());
+    let replay_result =
+        program::run_to_completion(program::netsplit().arg("replay").arg(capsule).current_dir(replay_dir.path()));
+    assert_eq!(replay_result.code, 1, "{}", replay_result.combined_output());
 }
 
 #[test]
-fn a_standby_of_postgres_answers_with_old_values() {
-    check("postgres-standby", "--nemesis partition --seed 0", 1);
+fn postgres_standby_serves_stale_reads() {
+    assert_exit_code("postgres-standby", "--nemesis partition --seed 0", 1);
 }
 
 #[test]
 fn etcd_is_linearizable_and_its_serializable_reads_are_stale() {
-    check("etcd", "--nemesis partition --seed 0", 0);
-    check("etcd-serializable", "--nemesis partition --seed 0", 1);
+    assert_exit_code("etcd", "--nemesis partition --seed 0", 0);
+    assert_exit_code("etcd-serializable", "--nemesis partition --seed 0", 1);
 }
 
 #[test]
-fn postgres_keeps_the_isolation_that_it_is_told_to() {
-    check("postgres", "--nemesis crash --seed 0", 0);
-    check("postgres-read-committed", "--nemesis none --seed 0", 1);
+fn postgres_provides_the_configured_isolation_level() {
+    assert_exit_code("postgres", "--nemesis crash --seed 0", 0);
+    assert_exit_code("postgres-read-committed", "--nemesis none --seed 0", 1);
 }
 
 #[test]
-fn a_program_that_reads_and_writes_json_is_a_client() {
+fn program_that_exchanges_json_can_act_as_a_client() {
     let out = tempfile::tempdir().unwrap();
-    let arguments = format!("run --cluster {} --nemesis pause --seed 0..2 --time-limit 5s", example("memcached"));
-    let ended = run(&arguments, out.path());
-    assert_eq!(ended.code, 0);
-    assert!(ended.said().contains("2 runs: 2 valid"));
+    let arguments =
+        format!("run --cluster {} --nemesis pause --seed 0..2 --time-limit 5s", example_config_path("memcached"));
+    let result = run_or_skip(&arguments, out.path());
+    assert_eq!(result.code, 0);
+    assert!(result.combined_output().contains("2 runs: 2 valid"));
 }
 
 #[test]
-fn a_campaign_finds_and_shrinks_the_bug_of_a_server_of_ones_own() {
+fn campaign_finds_and_shrinks_a_bug_in_a_custom_server() {
     let out = tempfile::tempdir().unwrap();
-    let sizes = "--seeds 0..1 --time-limit 3s --canary-runs 1 --candidates 2";
-    let arguments = format!("campaign --cluster {} --nemeses partition {sizes}", example("python-store"));
-    let ended = run(&arguments, out.path());
-    assert_eq!(ended.code, 1);
-    let found = std::fs::read_dir(out.path().join("findings")).unwrap().next().unwrap().unwrap().path();
-    let replayed = program::ended(program::netsplit().arg("replay").arg(found.join("capsule.json")));
-    assert_eq!(replayed.code, 1, "{}", replayed.said());
+    let size_args = "--seeds 0..1 --time-limit 3s --canary-runs 1 --candidates 2";
+    let arguments =
+        format!("campaign --cluster {} --nemeses partition {size_args}", example_config_path("python-store"));
+    let result = run_or_skip(&arguments, out.path());
+    assert_eq!(result.code, 1);
+    let finding_dir = std::fs::read_dir(out.path().join("findings")).unwrap().next().unwrap().unwrap().path();
+    let replay_result =
+        program::run_to_completion(program::netsplit().arg("replay").arg(finding_dir.join("capsule.json")));
+    assert_eq!(replay_result.code, 1, "{}", replay_result.combined_output());
 }
 
 #[test]
-fn programs_that_can_not_be_traced_run_in_real_time_and_nothing_promises_a_replay() {
-    let folder = tempfile::tempdir().unwrap();
-    let store = example("python-store");
-    let faults = folder.path().join("schedule.toml");
+fn real_time_run_injects_faults_and_does_not_offer_replay() {
+    let dir = tempfile::tempdir().unwrap();
+    let config_path = example_config_path("python-store");
+    let faults = dir.path().join("schedule.toml");
     std::fs::write(&faults, "[[fault]]\nat = '3500ms'\nfor = '1s'\nisolate = ['n1']\nkind = 'drop'\n").unwrap();
-    let arguments = format!("run --cluster {store} --real-time --time-limit 2s --schedule {}", faults.display());
-    let ended = run(&arguments, folder.path());
-    let said = ended.said();
+    let arguments = format!("run --cluster {config_path} --real-time --time-limit 2s --schedule {}", faults.display());
+    let result = run_or_skip(&arguments, dir.path());
+    let output = result.combined_output();
     assert!(
-        said.contains("1 of 1 faults took effect")
-            && said.contains("replay  not available: a real-time run cannot be replayed"),
-        "{said}"
+        output.contains("1 of 1 faults took effect")
+            && output.contains("replay  not available: a real-time run cannot be replayed"),
+        "{output}"
     );
-    let capsule = folder.path().join("latest");
+    let capsule = dir.path().join("latest");
     let report = std::fs::read_to_string(capsule.join("report.html")).unwrap();
     assert!(report.contains("cannot be replayed") && !report.contains("netsplit replay"));
-    let shrunk = program::ended(program::netsplit().arg("shrink").arg(&capsule));
-    assert!(shrunk.code != 0 && shrunk.stderr.contains("cannot be replayed or shrunk"), "{}", shrunk.stderr);
+    let shrink_result = program::run_to_completion(program::netsplit().arg("shrink").arg(&capsule));
+    assert!(
+        shrink_result.code != 0 && shrink_result.stderr.contains("cannot be replayed or shrunk"),
+        "{}",
+        shrink_result.stderr
+    );
 }

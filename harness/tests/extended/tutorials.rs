@@ -20,8 +20,8 @@ use std::{env, fs};
 
 use tempfile::TempDir;
 
-use crate::markdown::{Page, manual_directory, manual_pages, repository};
-use crate::program::{Ended, PROGRAM, ended};
+use crate::markdown::{Page, manual_directory, manual_pages, repo_root};
+use crate::program::{CommandOutput, NETSPLIT_BINARY, run_to_completion};
 
 /// A reader's terminal.
 struct Shell {
@@ -38,14 +38,15 @@ impl Shell {
         Shell { root, directory }
     }
 
-    fn run(&mut self, script: &str) -> Ended {
-        let inherited = env::var_os("PATH").unwrap_or_default();
-        let path = Path::new(PROGRAM).parent().map(PathBuf::from).into_iter().chain(env::split_paths(&inherited));
+    fn run(&mut self, script: &str) -> CommandOutput {
+        let inherited_path = env::var_os("PATH").unwrap_or_default();
+        let path =
+            Path::new(NETSPLIT_BINARY).parent().map(PathBuf::from).into_iter().chain(env::split_paths(&inherited_path));
         let last_directory = self.root.path().join("last-directory");
         let mut command = Command::new("sh");
         command.args(["-ec", &format!("trap 'pwd >\"$0\"' EXIT\n{script}")]).arg(&last_directory);
-        command.env("PATH", env::join_paths(path).expect("the PATH is valid")).env("NETSPLIT_SRC", repository());
-        let output = ended(command.env("XDG_STATE_HOME", self.root.path()).current_dir(&self.directory));
+        command.env("PATH", env::join_paths(path).expect("the PATH is valid")).env("NETSPLIT_SRC", repo_root());
+        let output = run_to_completion(command.env("XDG_STATE_HOME", self.root.path()).current_dir(&self.directory));
         self.directory = fs::read_to_string(last_directory).expect("the shell saved its directory").trim_end().into();
         output
     }
@@ -53,24 +54,24 @@ impl Shell {
 
 /// Applies a diff of one hunk, or returns `None` unless its old lines occur exactly once in `text`.
 fn apply_diff(text: &str, diff: &str) -> Option<String> {
-    let without = |sign: char| -> String {
+    let strip_lines_with = |sign: char| -> String {
         let lines = diff.lines().filter(|line| !line.starts_with(sign));
         lines.flat_map(|line| [line.get(1..).unwrap_or_default(), "\n"]).collect()
     };
-    let (old, new) = (without('+'), without('-'));
+    let (old, new) = (strip_lines_with('+'), strip_lines_with('-'));
     (text.matches(&old).count() == 1).then(|| text.replace(&old, &new))
 }
 
 /// Returns the first part of `excerpt` that is not in `output`. Differences in spacing and line wrapping are ignored.
-fn missing_output(output: &str, excerpt: &str) -> Option<String> {
+fn find_missing_output(output: &str, excerpt: &str) -> Option<String> {
     let normalize = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ");
     let output = normalize(output);
     excerpt.split("...").map(normalize).find(|part| !output.contains(part))
 }
 
 #[track_caller]
-fn follow(page: &str) {
-    let (mut shell, mut output, mut executed) = (Shell::new(), String::new(), 0);
+fn run_tutorial(page: &str) {
+    let (mut shell, mut output, mut executed_count) = (Shell::new(), String::new(), 0);
     for block in Page::read(&manual_directory().join(page)).blocks {
         let location = format!("{page}:{}", block.line);
         match block.directive.split_once(": ").unwrap_or((&block.directive, "")) {
@@ -82,67 +83,67 @@ fn follow(page: &str) {
                     .expect(&location);
             }
             ("output", "") => {
-                let missing = missing_output(&output, &block.code);
+                let missing = find_missing_output(&output, &block.code);
                 assert!(missing.is_none(), "{location}: {missing:?} is not in the output:\n{output}");
             }
             ("" | "exit", code) if block.language == "sh" => {
                 let expected = if code.is_empty() { 0 } else { code.parse().expect(&location) };
                 let result = shell.run(&block.code);
-                output = result.said();
-                executed += 1;
+                output = result.combined_output();
+                executed_count += 1;
                 assert_eq!(result.code, expected, "{location}: wrong exit code\n{}\n{output}", block.code);
             }
             ("" | "not run", _) => {}
             _ => panic!("{location}: unknown directive `{}`", block.directive),
         }
     }
-    assert!(executed > 0, "{page} has no commands");
+    assert!(executed_count > 0, "{page} has no commands");
 }
 
 /// Follows a tutorial that runs real programs. Panics if one of the programs is missing.
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 #[track_caller]
-fn follow_with(programs: &[&str], page: &str) {
+fn run_tutorial_requiring(programs: &[&str], page: &str) {
     let path = env::var_os("PATH").unwrap_or_default();
     let is_installed = |program: &str| env::split_paths(&path).any(|directory| directory.join(program).is_file());
     for program in programs {
         assert!(is_installed(program), "{page} needs `{program}`; install it with `.ci/install`");
     }
-    follow(page);
+    run_tutorial(page);
 }
 
 #[test]
 fn the_first_run_tutorial_works() {
-    follow("tutorial-first-run.md");
+    run_tutorial("tutorial-first-run.md");
 }
 
 #[test]
 fn the_compare_tutorial_works() {
-    follow("tutorial-compare.md");
+    run_tutorial("tutorial-compare.md");
 }
 
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 #[test]
 fn the_server_tutorial_works() {
-    follow_with(&["python3"], "tutorial-server.md");
+    run_tutorial_requiring(&["python3"], "tutorial-server.md");
 }
 
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 #[test]
 fn the_application_tutorial_works() {
-    follow_with(&["python3", "redis-server"], "tutorial-application.md");
+    run_tutorial_requiring(&["python3", "redis-server"], "tutorial-application.md");
 }
 
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 #[test]
 fn the_maelstrom_tutorial_works() {
-    follow_with(&["python3"], "tutorial-maelstrom.md");
+    run_tutorial_requiring(&["python3"], "tutorial-maelstrom.md");
 }
 
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 #[test]
 fn the_elixir_tutorial_works() {
-    follow_with(&["mix", "erlc"], "tutorial-elixir.md");
+    run_tutorial_requiring(&["mix", "erlc"], "tutorial-elixir.md");
 }
 
 #[test]
@@ -156,6 +157,6 @@ fn every_tutorial_has_a_test() {
 fn diffs_and_excerpts_must_match() {
     assert_eq!(apply_diff("a\nb\n\nc\n", " a\n-b\n+x\n\n c\n").as_deref(), Some("a\nx\n\nc\n"));
     assert_eq!(apply_diff("a\n", "-b\n+x\n"), None);
-    assert_eq!(missing_output("seed 0   valid\n  in 3 s", "seed 0 valid in\n... s"), None);
-    assert_eq!(missing_output("seed 0 valid", "seed ... invalid").as_deref(), Some("invalid"));
+    assert_eq!(find_missing_output("seed 0   valid\n  in 3 s", "seed 0 valid in\n... s"), None);
+    assert_eq!(find_missing_output("seed 0 valid", "seed ... invalid").as_deref(), Some("invalid"));
 }

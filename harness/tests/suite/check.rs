@@ -15,149 +15,176 @@ const WRITE_THEN_READ: &str = "{:process 0 :type :invoke :f :write :value 1}
 {:process 1 :type :ok :f :read :value READ}
 ";
 
-fn check(folder: &Path, content: &[u8], more: &[&str]) -> (i32, String) {
-    let path = folder.join("history.edn");
+fn check_history(dir: &Path, content: &[u8], extra_args: &[&str]) -> (i32, String) {
+    let path = dir.join("history.edn");
     fs::write(&path, content).expect("the file is written");
-    ended(netsplit().arg("check").arg(path).args(more))
+    run_command(netsplit().arg("check").arg(path).args(extra_args))
 }
 
 /// The exit code, and all that was said.
-fn ended(command: &mut Command) -> (i32, String) {
-    let ended = program::ended(command);
-    (ended.code, ended.said())
+fn run_command(command: &mut Command) -> (i32, String) {
+    let result = program::run_to_completion(command);
+    (result.code, result.combined_output())
 }
 
 #[test]
-fn valid_invalid_vacuous_and_wrong_use_have_their_exit_codes() {
-    let folder = tempfile::tempdir().expect("a temp directory");
-    let read = |value: &str| WRITE_THEN_READ.replace("READ", value);
-    let register = ["--model", "register"];
+fn exit_codes_distinguish_valid_invalid_vacuous_and_usage_error() {
+    let dir = tempfile::tempdir().expect("a temp directory");
+    let history_reading = |value: &str| WRITE_THEN_READ.replace("READ", value);
+    let register_args = ["--model", "register"];
     for engine in ["own", "general", "porcupine", "both"] {
-        let (code, said) = check(folder.path(), read("1").as_bytes(), &["--model", "register", "--engine", engine]);
-        assert_eq!((code, said.trim()), (0, "valid: register (2 operations by 2 processes)"), "{engine}");
-        let (code, said) = check(folder.path(), read("2").as_bytes(), &["--model", "register", "--engine", engine]);
-        assert!(code == 1 && said.contains("invalid: violates register") && said.contains("#2"), "{engine}: {said}");
-    }
-    let writes: String = read("1").split_inclusive('\n').take(2).collect();
-    assert_eq!(check(folder.path(), writes.as_bytes(), &register).0, 2);
-    let (code, said) = check(folder.path(), read("1").as_bytes(), &["--model", "registr"]);
-    assert!(code == 64 && said.contains("did you mean `register`?"), "{said}");
-}
-
-#[test]
-fn the_format_of_a_history_is_detected_or_named() {
-    let folder = tempfile::tempdir().expect("a temp directory");
-    let history = WRITE_THEN_READ.replace("READ", "1");
-    let said =
-        |flag: &str, format: &str| check(folder.path(), history.as_bytes(), &["--model", "register", flag, format]);
-    let named = |format: &str| said("--format", format);
-    assert_eq!(said("--input-format", "edn"), named("edn"), "`--format` named the history's format in 0.1.0");
-    assert_eq!((said("--input-format", "json").0, said("--input-format", "human").0), (64, 64));
-    assert!(named("edn").1.starts_with("valid: register"), "{}", named("edn").1);
-    assert!(named("json").1.starts_with("{\"kind\":\"verdict\""), "{}", named("json").1);
-    assert_eq!((named("edn").0, named("human").0, named("json").0), (0, 0, 0));
-    assert_eq!((named("csv").0, named("xml").0), (64, 64), "a wrong format, and an unknown format");
-}
-
-#[test]
-fn the_history_of_a_store_is_found_and_judged_by_the_name_of_its_workload() {
-    let folder = tempfile::tempdir().expect("a temp directory");
-    let run = folder.path().join("store/lin-kv/20260302T101112.000Z");
-    fs::create_dir_all(&run).expect("the directory is created");
-    let tuples = WRITE_THEN_READ.replace(":value 1", ":value [7 1]").replace("nil", "[7 nil]").replace("READ", "[7 1]");
-    fs::write(run.join("history.edn"), tuples).expect("the file is written");
-    fs::write(run.join("results.edn"), "{:valid? true}").expect("the file is written");
-    for named in [run.clone(), run.join("history.edn")] {
-        let (code, said) = ended(netsplit().arg("check").arg(named));
+        let (code, output) =
+            check_history(dir.path(), history_reading("1").as_bytes(), &["--model", "register", "--engine", engine]);
+        assert_eq!((code, output.trim()), (0, "valid: register (2 operations by 2 processes)"), "{engine}");
+        let (code, output) =
+            check_history(dir.path(), history_reading("2").as_bytes(), &["--model", "register", "--engine", engine]);
         assert!(
-            code == 0 && said.contains("valid: cas-register") && said.contains("indicates the `lin-kv` workload"),
-            "{said}"
+            code == 1 && output.contains("invalid: violates register") && output.contains("#2"),
+            "{engine}: {output}"
         );
     }
-    let (code, said) = ended(netsplit().arg("check").arg(run.join("results.edn")).args(["--model", "register"]));
-    assert!(code == 64 && said.contains("check the history.edn in the same directory"), "{said}");
+    let writes: String = history_reading("1").split_inclusive('\n').take(2).collect();
+    assert_eq!(check_history(dir.path(), writes.as_bytes(), &register_args).0, 2);
+    let (code, output) = check_history(dir.path(), history_reading("1").as_bytes(), &["--model", "registr"]);
+    assert!(code == 64 && output.contains("did you mean `register`?"), "{output}");
+}
+
+#[test]
+fn history_format_is_detected_or_set_by_a_flag() {
+    let dir = tempfile::tempdir().expect("a temp directory");
+    let history = WRITE_THEN_READ.replace("READ", "1");
+    let check_with_flag = |flag: &str, format: &str| {
+        check_history(dir.path(), history.as_bytes(), &["--model", "register", flag, format])
+    };
+    let check_with_format = |format: &str| check_with_flag("--format", format);
+    assert_eq!(
+        check_with_flag("--input-format", "edn"),
+        check_with_format("edn"),
+        "`--format` named the history's format in 0.1.0"
+    );
+    assert_eq!((check_with_flag("--input-format", "json").0, check_with_flag("--input-format", "human").0), (64, 64));
+    assert!(check_with_format("edn").1.starts_with("valid: register"), "{}", check_with_format("edn").1);
+    assert!(check_with_format("json").1.starts_with("{\"kind\":\"verdict\""), "{}", check_with_format("json").1);
+    assert_eq!((check_with_format("edn").0, check_with_format("human").0, check_with_format("json").0), (0, 0, 0));
+    assert_eq!(
+        (check_with_format("csv").0, check_with_format("xml").0),
+        (64, 64),
+        "a wrong format, and an unknown format"
+    );
+}
+
+#[test]
+fn finds_the_history_in_a_store_directory_and_infers_the_model_from_the_workload() {
+    let dir = tempfile::tempdir().expect("a temp directory");
+    let run_dir = dir.path().join("store/lin-kv/20260302T101112.000Z");
+    fs::create_dir_all(&run_dir).expect("the directory is created");
+    let tuples = WRITE_THEN_READ.replace(":value 1", ":value [7 1]").replace("nil", "[7 nil]").replace("READ", "[7 1]");
+    fs::write(run_dir.join("history.edn"), tuples).expect("the file is written");
+    fs::write(run_dir.join("results.edn"), "{:valid? true}").expect("the file is written");
+    for input_path in [run_dir.clone(), run_dir.join("history.edn")] {
+        let (code, output) = run_command(netsplit().arg("check").arg(input_path));
+        assert!(
+            code == 0 && output.contains("valid: cas-register") && output.contains("indicates the `lin-kv` workload"),
+            "{output}"
+        );
+    }
+    let (code, output) =
+        run_command(netsplit().arg("check").arg(run_dir.join("results.edn")).args(["--model", "register"]));
+    assert!(code == 64 && output.contains("check the history.edn in the same directory"), "{output}");
     #[cfg(unix)]
     {
-        let store = folder.path().join("store");
+        let store = dir.path().join("store");
         std::os::unix::fs::symlink("lin-kv/20260302T101112.000Z", store.join("latest")).expect("a link can be made");
-        let (code, said) = ended(netsplit().arg("check").arg(store));
-        assert!(code == 0 && said.contains("indicates the `lin-kv` workload"), "{said}");
+        let (code, output) = run_command(netsplit().arg("check").arg(store));
+        assert!(code == 0 && output.contains("indicates the `lin-kv` workload"), "{output}");
     }
 }
 
 #[test]
-fn without_a_model_the_operations_decide_and_a_wrong_one_is_answered_with_those_that_fit() {
-    let folder = tempfile::tempdir().expect("a temp directory");
+fn infers_the_model_from_operations_and_suggests_alternatives_to_a_wrong_model() {
+    let dir = tempfile::tempdir().expect("a temp directory");
     let history = WRITE_THEN_READ.replace("READ", "1");
-    let (code, said) = check(folder.path(), history.as_bytes(), &[]);
-    assert!(code == 0 && said.contains("using the model `register`") && said.contains("valid: register"), "{said}");
-    let (code, said) = check(folder.path(), history.as_bytes(), &["--model", "list-append"]);
-    assert!(code == 64 && said.contains("`register`") && said.lines().count() == 1, "{said}");
-    let strange = history.replace(":write", ":frobnicate");
-    let (code, said) = check(folder.path(), strange.as_bytes(), &[]);
-    assert!(code == 64 && said.contains("--model"), "{said}");
-    assert_eq!(check(folder.path(), strange.as_bytes(), &["--model", "register"]).0, 2, "no other model fits better");
+    let (code, output) = check_history(dir.path(), history.as_bytes(), &[]);
+    assert!(
+        code == 0 && output.contains("using the model `register`") && output.contains("valid: register"),
+        "{output}"
+    );
+    let (code, output) = check_history(dir.path(), history.as_bytes(), &["--model", "list-append"]);
+    assert!(code == 64 && output.contains("`register`") && output.lines().count() == 1, "{output}");
+    let unknown_op_history = history.replace(":write", ":frobnicate");
+    let (code, output) = check_history(dir.path(), unknown_op_history.as_bytes(), &[]);
+    assert!(code == 64 && output.contains("--model"), "{output}");
+    assert_eq!(
+        check_history(dir.path(), unknown_op_history.as_bytes(), &["--model", "register"]).0,
+        2,
+        "no other model fits better"
+    );
 }
 
 #[test]
-fn the_history_of_a_run_is_judged_as_the_run_was() {
-    let folder = tempfile::tempdir().expect("a temp directory");
-    let out = folder.path().join("runs");
+fn history_in_a_run_directory_uses_the_original_checkers() {
+    let dir = tempfile::tempdir().expect("a temp directory");
+    let out_dir = dir.path().join("runs");
     for (system, seed, code) in [("ping-pong", "0", 0), ("redis-stale-cache", "0", 1)] {
-        let run = ["run", "--system", system, "--seed", seed, "--time-limit", "10s", "--no-shrink", "--out"];
-        assert_eq!(ended(netsplit().args(run).arg(&out)).0, code, "{system}");
-        let (checked, said) = ended(netsplit().arg("check").arg(out.join("latest")));
+        let run_args = ["run", "--system", system, "--seed", seed, "--time-limit", "10s", "--no-shrink", "--out"];
+        assert_eq!(run_command(netsplit().args(run_args).arg(&out_dir)).0, code, "{system}");
+        let (check_code, output) = run_command(netsplit().arg("check").arg(out_dir.join("latest")));
         assert!(
-            checked == code && said.contains(&format!("checkers of the original run (system `{system}`")),
-            "{said}"
+            check_code == code && output.contains(&format!("checkers of the original run (system `{system}`")),
+            "{output}"
         );
     }
     // Elsewhere nobody knows what it was held to: a counter whose reads are late is no linearizable one.
-    let (other, history) = (folder.path().join("history.jsonl"), resolve_latest(&out.join("latest/history.jsonl")));
-    fs::copy(history, &other).expect("the run wrote a history");
-    let (code, said) = ended(netsplit().arg("check").arg(other));
-    assert!(code == 1 && !said.contains("checkers of the original run"), "{said}");
+    let (copy_path, history) =
+        (dir.path().join("history.jsonl"), resolve_latest(&out_dir.join("latest/history.jsonl")));
+    fs::copy(history, &copy_path).expect("the run wrote a history");
+    let (code, output) = run_command(netsplit().arg("check").arg(copy_path));
+    assert!(code == 1 && !output.contains("checkers of the original run"), "{output}");
 }
 
 #[test]
-fn standard_input_is_a_history_too() {
-    let mut judge = netsplit();
-    judge.args(["check", "-", "--model", "register"]).stdin(Stdio::piped()).stdout(Stdio::piped());
-    let mut judge = judge.spawn().expect("the program was built");
+fn reads_a_history_from_stdin() {
+    let mut check_process = netsplit();
+    check_process.args(["check", "-", "--model", "register"]).stdin(Stdio::piped()).stdout(Stdio::piped());
+    let mut check_process = check_process.spawn().expect("the program was built");
     let history = WRITE_THEN_READ.replace("READ", "1");
-    judge.stdin.take().expect("stdin is piped").write_all(history.as_bytes()).expect("netsplit reads");
-    let ended = judge.wait_with_output().expect("netsplit exits");
-    assert_eq!((ended.status.code(), ended.stdout.starts_with(b"valid: register")), (Some(0), true));
+    check_process.stdin.take().expect("stdin is piped").write_all(history.as_bytes()).expect("netsplit reads");
+    let output = check_process.wait_with_output().expect("netsplit exits");
+    assert_eq!((output.status.code(), output.stdout.starts_with(b"valid: register")), (Some(0), true));
 }
 
 #[test]
-fn the_ladder_takes_tuples_apart() {
-    let folder = tempfile::tempdir().expect("a temp directory");
+fn ladder_splits_key_value_tuples_by_key() {
+    let dir = tempfile::tempdir().expect("a temp directory");
     let tuples = WRITE_THEN_READ.replace(":value 1", ":value [7 1]").replace("nil", "[7 nil]");
-    let judged = |read: &str| check(folder.path(), tuples.replace("READ", read).as_bytes(), &["--ladder"]);
-    let (code, said) = judged("[7 1]");
+    let run_check = |read: &str| check_history(dir.path(), tuples.replace("READ", read).as_bytes(), &["--ladder"]);
+    let (code, output) = run_check("[7 1]");
     assert!(
-        code == 0 && said.contains("strongest model that holds: linearizable") && said.contains("independent"),
-        "{said}"
+        code == 0 && output.contains("strongest model that holds: linearizable") && output.contains("independent"),
+        "{output}"
     );
-    assert!(judged("[7 nil]").1.contains("strongest model that holds: sequential"));
+    assert!(run_check("[7 nil]").1.contains("strongest model that holds: sequential"));
 }
 
 #[test]
 fn the_ladder_shows_the_strongest_model_proven() {
-    let folder = tempfile::tempdir().expect("a temp directory");
-    let judged = |read: &str| check(folder.path(), WRITE_THEN_READ.replace("READ", read).as_bytes(), &["--ladder"]);
-    let (code, said) = judged("1");
-    assert!(code == 0 && said.contains("strongest model that holds: linearizable"), "{said}");
-    let (code, said) = judged("nil");
-    assert!(code == 0 && said.contains("strongest model that holds: sequential"), "{said}");
-    let (code, said) = judged("7");
-    assert!(code == 1 && said.contains("strongest model that holds: none") && said.contains("never written"), "{said}");
+    let dir = tempfile::tempdir().expect("a temp directory");
+    let run_check =
+        |read: &str| check_history(dir.path(), WRITE_THEN_READ.replace("READ", read).as_bytes(), &["--ladder"]);
+    let (code, output) = run_check("1");
+    assert!(code == 0 && output.contains("strongest model that holds: linearizable"), "{output}");
+    let (code, output) = run_check("nil");
+    assert!(code == 0 && output.contains("strongest model that holds: sequential"), "{output}");
+    let (code, output) = run_check("7");
+    assert!(
+        code == 1 && output.contains("strongest model that holds: none") && output.contains("never written"),
+        "{output}"
+    );
 }
 
 #[test]
-fn transactions_are_judged_at_the_level_that_is_claimed() {
-    let folder = tempfile::tempdir().expect("a temp directory");
+fn checks_transactions_at_the_requested_isolation_level() {
+    let dir = tempfile::tempdir().expect("a temp directory");
     let lines = [
         (":invoke", "[[:append :x 1]]"),
         (":ok", "[[:append :x 1]]"),
@@ -165,101 +192,113 @@ fn transactions_are_judged_at_the_level_that_is_claimed() {
         (":ok", "[[:r :x []]]"),
     ];
     let lines = lines.map(|(kind, value)| format!("{{:process 0 :type {kind} :f :txn :value {value}}}\n")).concat();
-    let judged = |model: &str| check(folder.path(), lines.as_bytes(), &["--model", model]);
-    assert_eq!(judged("list-append").0, 1, "the read came after the append had returned");
-    assert_eq!(judged("list-append/serializable").0, 0);
-    let (code, said) = judged("list-append/serialisable");
-    assert!(code == 64 && said.contains("serializable"), "{code}: {said}");
+    let run_check = |model: &str| check_history(dir.path(), lines.as_bytes(), &["--model", model]);
+    assert_eq!(run_check("list-append").0, 1, "the read came after the append had returned");
+    assert_eq!(run_check("list-append/serializable").0, 0);
+    let (code, output) = run_check("list-append/serialisable");
+    assert!(code == 64 && output.contains("serializable"), "{code}: {output}");
 }
 
 #[test]
-fn only_levels_that_are_proven_are_said_to_hold() {
-    let folder = tempfile::tempdir().expect("a temp directory");
+fn reports_only_proven_isolation_levels_as_holding() {
+    let dir = tempfile::tempdir().expect("a temp directory");
     // both read what was there at first, and both write over it
-    let update = |process: u8, kind: &str, written: u8| {
-        format!("{{:process {process} :type {kind} :f :txn :value [[:r :x nil] [:w :x {written}]]}}\n")
+    let update = |process: u8, kind: &str, value: u8| {
+        format!("{{:process {process} :type {kind} :f :txn :value [[:r :x nil] [:w :x {value}]]}}\n")
     };
-    let lost = [update(0, ":invoke", 1), update(1, ":invoke", 2), update(0, ":ok", 1), update(1, ":ok", 2)].concat();
-    let (code, said) = check(folder.path(), lost.as_bytes(), &["--model", "rw-register"]);
-    let holds = said.lines().find_map(|line| line.split_once("still holds: ")).map(|(_, levels)| levels.to_owned());
-    let holds = holds.unwrap_or_else(|| panic!("{code}: {said}"));
-    assert!(code == 1 && holds.contains("causal") && holds.contains("prefix"), "{said}");
-    assert!(!holds.contains("snapshot-isolation") && !holds.contains("cursor-stability"), "{said}");
-}
-
-#[test]
-fn hostile_files_are_refused_in_one_line_that_names_them() {
-    let folder = tempfile::tempdir().expect("a temp directory");
-    let deep = "[".repeat(200_000);
-    let files: [&[u8]; 5] =
-        [b"", b"\xff\xfe\x00\x01", b"{:process 0 :type", deep.as_bytes(), b"{:process 0 :type :ok :f :read :value 1}"];
-    for content in files {
-        let (code, said) = check(folder.path(), content, &["--model", "register"]);
-        assert!(code == 64 && said.contains("history.edn") && said.lines().count() == 1, "{code}: {said}");
-    }
-    let empty = folder.path().join("empty");
-    fs::create_dir(&empty).expect("the directory is created");
-    for (path, why) in [(folder.path().join("missing"), "no such file"), (empty, "directory contains no history.jsonl")]
-    {
-        let (code, said) = ended(netsplit().arg("check").arg(path).args(["--model", "register"]));
-        assert!(code == 64 && said.contains(why) && said.lines().count() == 1, "{code}: {said}");
-    }
-}
-
-#[test]
-fn a_manifest_is_judged_row_by_row_and_may_not_leave_its_folder() {
-    let folder = tempfile::tempdir().expect("a temp directory");
-    fs::write(folder.path().join("a.edn"), WRITE_THEN_READ.replace("READ", "2")).expect("the file is written");
-    let manifest = folder.path().join("manifest.csv");
-    let judged = |rows: &str| {
-        fs::write(&manifest, format!("file,model,init,format,expected,levels\n{rows}")).expect("the file is written");
-        ended(netsplit().args(["check", "--manifest"]).arg(&manifest))
-    };
-    let (code, said) =
-        judged("a.edn,register,nil,edn,invalid,\na.edn,ticket-office,,edn,ok,\na.edn,register,nil,edn,unknown,\n");
-    assert!(code == 0 && said.contains("1 agree, 0 disagree, 1 not scored, 1 with an unsupported model"), "{said}");
-    let (code, said) = judged("a.edn,register,nil,edn,ok,\n");
-    assert!(code == 1 && said.contains("DISAGREE"), "{said}");
-    let saved =
-        "\u{feff}My histories;;;;;\n\nFile;Model;Init;Format;Expected;Levels\na.edn;Register;nil;EDN;Invalid;\n;;;;;\n";
-    fs::write(&manifest, saved).expect("the file is written");
-    let (code, said) = ended(netsplit().args(["check", "--manifest"]).arg(&manifest));
-    assert!(code == 0 && said.contains("1 histories: 1 agree"), "{said}");
-    let (code, said) = judged("../a.edn,register,nil,edn,ok,\n");
-    assert!(code == 64 && said.contains("outside the manifest's directory"), "{said}");
-    let (code, said) = judged("b.edn,register,nil,edn,unknown,\n");
-    assert!(code == 64 && said.contains("manifest.csv: row 1: ") && said.contains("no such file"), "{said}");
-    let (code, said) = judged("a.edn,register,nil,edn,invalid,\na.edn,register,nil,edn,fine,\n");
+    let lost_update_history =
+        [update(0, ":invoke", 1), update(1, ":invoke", 2), update(0, ":ok", 1), update(1, ":ok", 2)].concat();
+    let (code, output) = check_history(dir.path(), lost_update_history.as_bytes(), &["--model", "rw-register"]);
+    let satisfied_levels =
+        output.lines().find_map(|line| line.split_once("still holds: ")).map(|(_, levels)| levels.to_owned());
+    let satisfied_levels = satisfied_levels.unwrap_or_else(|| panic!("{code}: {output}"));
+    assert!(code == 1 && satisfied_levels.contains("causal") && satisfied_levels.contains("prefix"), "{output}");
     assert!(
-        code == 64 && said.contains("row 2: unknown expected verdict `fine`; use one of: ok, invalid, unknown"),
-        "{said}"
+        !satisfied_levels.contains("snapshot-isolation") && !satisfied_levels.contains("cursor-stability"),
+        "{output}"
     );
-    assert_eq!(judged("").0, 2, "nothing was scored");
-    let (code, said) = judged("a.edn,register,what,edn,ok,\n");
-    assert!(code == 64 && said.contains("row 1: "), "{said}");
-    let (code, said) = ended(netsplit().args(["check", "--manifest"]).arg(folder.path()));
-    assert!(code == 64 && said.contains("expected a manifest file"), "{said}");
+}
+
+#[test]
+fn rejects_malformed_files_with_a_one_line_error_naming_the_file() {
+    let dir = tempfile::tempdir().expect("a temp directory");
+    let deeply_nested = "[".repeat(200_000);
+    let files: [&[u8]; 5] = [
+        b"",
+        b"\xff\xfe\x00\x01",
+        b"{:process 0 :type",
+        deeply_nested.as_bytes(),
+        b"{:process 0 :type :ok :f :read :value 1}",
+    ];
+    for content in files {
+        let (code, output) = check_history(dir.path(), content, &["--model", "register"]);
+        assert!(code == 64 && output.contains("history.edn") && output.lines().count() == 1, "{code}: {output}");
+    }
+    let empty_dir = dir.path().join("empty");
+    fs::create_dir(&empty_dir).expect("the directory is created");
+    for (path, expected_message) in
+        [(dir.path().join("missing"), "no such file"), (empty_dir, "directory contains no history.jsonl")]
+    {
+        let (code, output) = run_command(netsplit().arg("check").arg(path).args(["--model", "register"]));
+        assert!(code == 64 && output.contains(expected_message) && output.lines().count() == 1, "{code}: {output}");
+    }
+}
+
+#[test]
+fn checks_each_manifest_row_and_rejects_paths_outside_its_directory() {
+    let dir = tempfile::tempdir().expect("a temp directory");
+    fs::write(dir.path().join("a.edn"), WRITE_THEN_READ.replace("READ", "2")).expect("the file is written");
+    let manifest = dir.path().join("manifest.csv");
+    let run_check = |rows: &str| {
+        fs::write(&manifest, format!("file,model,init,format,expected,levels\n{rows}")).expect("the file is written");
+        run_command(netsplit().args(["check", "--manifest"]).arg(&manifest))
+    };
+    let (code, output) =
+        run_check("a.edn,register,nil,edn,invalid,\na.edn,ticket-office,,edn,ok,\na.edn,register,nil,edn,unknown,\n");
+    assert!(code == 0 && output.contains("1 agree, 0 disagree, 1 not scored, 1 with an unsupported model"), "{output}");
+    let (code, output) = run_check("a.edn,register,nil,edn,ok,\n");
+    assert!(code == 1 && output.contains("DISAGREE"), "{output}");
+    let spreadsheet_export =
+        "\u{feff}My histories;;;;;\n\nFile;Model;Init;Format;Expected;Levels\na.edn;Register;nil;EDN;Invalid;\n;;;;;\n";
+    fs::write(&manifest, spreadsheet_export).expect("the file is written");
+    let (code, output) = run_command(netsplit().args(["check", "--manifest"]).arg(&manifest));
+    assert!(code == 0 && output.contains("1 histories: 1 agree"), "{output}");
+    let (code, output) = run_check("../a.edn,register,nil,edn,ok,\n");
+    assert!(code == 64 && output.contains("outside the manifest's directory"), "{output}");
+    let (code, output) = run_check("b.edn,register,nil,edn,unknown,\n");
+    assert!(code == 64 && output.contains("manifest.csv: row 1: ") && output.contains("no such file"), "{output}");
+    let (code, output) = run_check("a.edn,register,nil,edn,invalid,\na.edn,register,nil,edn,fine,\n");
+    assert!(
+        code == 64 && output.contains("row 2: unknown expected verdict `fine`; use one of: ok, invalid, unknown"),
+        "{output}"
+    );
+    assert_eq!(run_check("").0, 2, "nothing was scored");
+    let (code, output) = run_check("a.edn,register,what,edn,ok,\n");
+    assert!(code == 64 && output.contains("row 1: "), "{output}");
+    let (code, output) = run_command(netsplit().args(["check", "--manifest"]).arg(dir.path()));
+    assert!(code == 64 && output.contains("expected a manifest file"), "{output}");
     fs::write(&manifest, "{}").expect("the file is written");
-    let (code, said) = ended(netsplit().args(["check", "--manifest"]).arg(&manifest));
-    assert!(code == 64 && said.contains("no `file` column"), "{said}");
+    let (code, output) = run_command(netsplit().args(["check", "--manifest"]).arg(&manifest));
+    assert!(code == 64 && output.contains("no `file` column"), "{output}");
 }
 
 #[test]
-fn a_format_without_times_is_held_to_no_level_of_real_time() {
-    let folder = tempfile::tempdir().expect("a temp directory");
-    let path = folder.path().join("sessions.txt");
+fn format_without_timestamps_is_not_checked_against_real_time_levels() {
+    let dir = tempfile::tempdir().expect("a temp directory");
+    let path = dir.path().join("sessions.txt");
     fs::write(&path, "w 0 1\n=====\nr 0 1\n=====\nw 0 2\n=====\nr 0 1\n").expect("the file is written");
-    let judged = |model: &str| ended(netsplit().args(["check", "--model", model, "--format", "awdit-test"]).arg(&path));
-    let (code, said) = judged("rw-register");
-    assert!(code == 64 && said.contains("has no timestamps"), "{said}");
-    let (code, said) = judged("rw-register/strong-session-serializable");
-    assert!(code == 0 && !said.contains("strict-serializable"), "{said}");
-    assert_eq!(judged("rw-register(session)/serializable").0, 0);
+    let run_check =
+        |model: &str| run_command(netsplit().args(["check", "--model", model, "--format", "awdit-test"]).arg(&path));
+    let (code, output) = run_check("rw-register");
+    assert!(code == 64 && output.contains("has no timestamps"), "{output}");
+    let (code, output) = run_check("rw-register/strong-session-serializable");
+    assert!(code == 0 && !output.contains("strict-serializable"), "{output}");
+    assert_eq!(run_check("rw-register(session)/serializable").0, 0);
 }
 
 #[test]
-fn a_contested_row_is_told_and_not_scored() {
-    let folder = tempfile::tempdir().expect("a temp directory");
+fn contested_row_is_reported_but_not_scored() {
+    let dir = tempfile::tempdir().expect("a temp directory");
     let lines = [
         (":invoke", "[[:w :x 1]]"),
         (":ok", "[[:w :x 1]]"),
@@ -269,28 +308,31 @@ fn a_contested_row_is_told_and_not_scored() {
         (":ok", "[[:r :x 1]]"),
     ];
     let lines = lines.map(|(kind, value)| format!("{{:process 0 :type {kind} :f :txn :value {value}}}\n"));
-    fs::write(folder.path().join("a.edn"), lines.concat()).expect("the file is written");
-    let manifest = folder.path().join("manifest.csv");
-    let judged = |expected: &str, level: &str| {
+    fs::write(dir.path().join("a.edn"), lines.concat()).expect("the file is written");
+    let manifest = dir.path().join("manifest.csv");
+    let run_check = |expected: &str, level: &str| {
         let levels = format!(r#""{{""serializable"":""{level}""}}""#);
         let rows = format!("file,model,init,format,expected,levels\na.edn,rw-register,,edn,{expected},{levels}\n");
         fs::write(&manifest, rows).expect("the file is written");
-        ended(netsplit().args(["check", "--manifest"]).arg(&manifest))
+        run_command(netsplit().args(["check", "--manifest"]).arg(&manifest))
     };
-    assert_eq!(judged("invalid", "invalid").0, 0);
-    assert_eq!(judged("invalid", "ok").0, 1);
-    let (code, said) = judged("unknown", "ok");
-    assert!(code == 2 && said.contains("not scored") && said.contains("serializable invalid, expected ok"), "{said}");
+    assert_eq!(run_check("invalid", "invalid").0, 0);
+    assert_eq!(run_check("invalid", "ok").0, 1);
+    let (code, output) = run_check("unknown", "ok");
+    assert!(
+        code == 2 && output.contains("not scored") && output.contains("serializable invalid, expected ok"),
+        "{output}"
+    );
 }
 
 #[test]
 fn a_conversion_script_is_printed_on_its_own_lines() {
-    let folder = tempfile::tempdir().expect("a temp directory");
+    let dir = tempfile::tempdir().expect("a temp directory");
     for content in
         [r#"{"Input": {"LeaseGrant": null}}"#, r#"{"span_id": 1, "attributes": {}}"#, r#"{"resourceSpans": []}"#]
     {
-        let (code, said) = check(folder.path(), content.as_bytes(), &[]);
-        assert!(code == 64 && said.lines().count() == 4 && !said.contains("\\n"), "{said}");
-        assert!(said.lines().nth(1).is_some_and(|line| line.starts_with("import csv")), "{said}");
+        let (code, output) = check_history(dir.path(), content.as_bytes(), &[]);
+        assert!(code == 64 && output.lines().count() == 4 && !output.contains("\\n"), "{output}");
+        assert!(output.lines().nth(1).is_some_and(|line| line.starts_with("import csv")), "{output}");
     }
 }

@@ -6,13 +6,15 @@ use netsplit::checker::formats::Format;
 use netsplit::checker::judge;
 use netsplit::registry::Registry;
 
-use crate::program::{ended, netsplit};
+use crate::program::{netsplit, run_to_completion};
 
 /// Returns the contents of each code block in `language`, together with the text up to the next code block.
 fn code_blocks<'a>(page: &'a str, language: &str) -> Vec<(&'a str, &'a str)> {
     let parts: Vec<&str> = page.split("```").skip(1).collect();
-    let block = |[code, after]: &[&'a str; 2]| Some((code.strip_prefix(language)?.strip_prefix('\n')?, *after));
-    parts.as_chunks::<2>().0.iter().filter_map(block).collect()
+    let parse_block = |[code, following_text]: &[&'a str; 2]| {
+        Some((code.strip_prefix(language)?.strip_prefix('\n')?, *following_text))
+    };
+    parts.as_chunks::<2>().0.iter().filter_map(parse_block).collect()
 }
 
 /// Returns the table row of `page` whose first cell is `name`.
@@ -57,15 +59,15 @@ fn the_example_histories_satisfy_and_violate_the_stated_models() {
     let path = directory.path().join("history.csv");
     let examples = code_blocks(include_str!("../../docs/consistency-models.md"), "csv");
     assert!(!examples.is_empty());
-    for (history, after) in examples {
+    for (history, following_text) in examples {
         fs::write(&path, history).expect("the directory is writable");
-        let claims = after.trim_start().lines().next().unwrap_or_default();
+        let claims = following_text.trim_start().lines().next().unwrap_or_default();
         assert!(claims.contains('`'), "no model is listed after:\n{history}");
         let (satisfied, violated) = claims.split_once("Violates:").unwrap_or((claims, ""));
         for (models, exit_code) in [(satisfied, 0), (violated, 1)] {
             for model in models.split('`').skip(1).step_by(2) {
-                let output = ended(netsplit().arg("check").arg(&path).args(["--model", model]));
-                assert_eq!(output.code, exit_code, "{model}:\n{history}{}", output.said());
+                let output = run_to_completion(netsplit().arg("check").arg(&path).args(["--model", model]));
+                assert_eq!(output.code, exit_code, "{model}:\n{history}{}", output.combined_output());
             }
         }
     }
@@ -79,7 +81,7 @@ fn the_example_schedules_are_accepted() {
     assert!(!examples.is_empty());
     for (schedule, _) in examples {
         fs::write(&path, schedule).expect("the directory is writable");
-        let output = ended(netsplit().args(["plan", "--system", "raft", "--schedule"]).arg(&path));
-        assert_eq!(output.code, 0, "{schedule}{}", output.said());
+        let output = run_to_completion(netsplit().args(["plan", "--system", "raft", "--schedule"]).arg(&path));
+        assert_eq!(output.code, 0, "{schedule}{}", output.combined_output());
     }
 }

@@ -10,7 +10,7 @@ use bytes::Bytes;
 use http_body_util::Full;
 use hyper::{Request, Response};
 use netsplit_systems::clock::Clock;
-use netsplit_systems::dice::dice;
+use netsplit_systems::dice::labeled_rng;
 use netsplit_systems::disk::SimulatedDisk;
 use netsplit_systems::http::Client;
 use netsplit_systems::net::Net;
@@ -24,76 +24,79 @@ use netsplit_systems::system::System;
 use turmoil::Sim;
 
 /// The three nodes of every scene.
-pub(crate) const ALL: [&str; 3] = ["n1", "n2", "n3"];
+pub(crate) const NODES: [&str; 3] = ["n1", "n2", "n3"];
 
 /// What the scene wants done between two steps of the simulation.
-enum Order {
+enum HostAction {
     Crash(String),
     LosePower(String),
     Restart(String),
 }
 
 /// The side of the scene that asks and breaks.
-pub(crate) struct Scene {
+pub(crate) struct TestCluster {
     client: Client,
-    orders: Rc<RefCell<Vec<Order>>>,
+    pending_actions: Rc<RefCell<Vec<HostAction>>>,
 }
 
 /// An answer; status 0 if there was none.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Answer {
+pub(crate) struct HttpResponse {
     pub(crate) status: u16,
     pub(crate) headers: BTreeMap<String, String>,
     pub(crate) body: String,
 }
 
-/// Plays `scene` on three nodes of `system`, once there was time for an election.
-pub(crate) fn play<T: 'static>(system: &'static System, scene: impl AsyncFnOnce(&mut Scene) -> T + 'static) -> T {
-    play_with_cookies(system, |_| "cookie", scene)
+/// Plays `scenario` on three nodes of `system`, once there was time for an election.
+pub(crate) fn run_scenario<T: 'static>(
+    system: &'static System,
+    scenario: impl AsyncFnOnce(&mut TestCluster) -> T + 'static,
+) -> T {
+    run_scenario_with_cookies(system, |_| "cookie", scenario)
 }
 
 /// The same with a cookie for each node.
-pub(crate) fn play_with_cookies<T: 'static>(
+pub(crate) fn run_scenario_with_cookies<T: 'static>(
     system: &'static System,
     cookie: fn(&str) -> &'static str,
-    scene: impl AsyncFnOnce(&mut Scene) -> T + 'static,
+    scenario: impl AsyncFnOnce(&mut TestCluster) -> T + 'static,
 ) -> T {
-    let mut sim = simulation();
+    let mut sim = build_simulation();
     let link_conditions = LinkConditions::perfect(1);
-    let mut platters = BTreeMap::from([(REDIS.to_owned(), SimulatedDisk::default())]);
-    start_redis(&mut sim, system, &link_conditions, &platters[REDIS]);
+    let mut disks = BTreeMap::from([(REDIS.to_owned(), SimulatedDisk::default())]);
+    start_redis(&mut sim, system, &link_conditions, &disks[REDIS]);
     let monitor = InvariantMonitor::default();
-    for name in ALL {
-        let platter = platters.entry(name.to_owned()).or_default();
-        start_node(&mut sim, system, (name, cookie(name)), platter, &link_conditions, &monitor);
+    for name in NODES {
+        let disk = disks.entry(name.to_owned()).or_default();
+        start_node(&mut sim, system, (name, cookie(name)), disk, &link_conditions, &monitor);
     }
-    let (orders, answer) = (Rc::new(RefCell::new(Vec::new())), Rc::new(RefCell::new(None)));
+    let (pending_actions, result) = (Rc::new(RefCell::new(Vec::new())), Rc::new(RefCell::new(None)));
     let client =
         Client::new(Net::simulated("client".into(), Recorder::default(), link_conditions), Duration::from_secs(1));
-    let mut played = Scene { client, orders: orders.clone() };
-    let claimed = answer.clone();
+    let mut cluster = TestCluster { client, pending_actions: pending_actions.clone() };
+    let result_slot = result.clone();
     sim.client("client", async move {
-        played.wait(1500).await;
-        *claimed.borrow_mut() = Some(scene(&mut played).await);
+        cluster.sleep_ms(1500).await;
+        *result_slot.borrow_mut() = Some(scenario(&mut cluster).await);
         Ok::<_, NodeError>(())
     });
-    while answer.borrow().is_none() {
+    while result.borrow().is_none() {
         sim.step().expect("no host ends");
-        for order in orders.take() {
-            match order {
-                Order::Crash(host) => sim.crash(host),
-                Order::LosePower(host) => {
+        for action in pending_actions.take() {
+            match action {
+                HostAction::Crash(host) => sim.crash(host),
+                HostAction::LosePower(host) => {
                     sim.crash(host.as_str());
-                    platters[&host].lose_unsynced();
+                    disks[&host].lose_unsynced();
                 }
-                Order::Restart(host) => sim.bounce(host),
+                HostAction::Restart(host) => sim.bounce(host),
             }
         }
     }
-    answer.take().expect("the loop ends when there is one")
+    result.take().expect("the loop ends when there is one")
 }
 
-fn simulation() -> Sim<'static> {
+fn build_simulation() -> Sim<'static> {
     let tick = Duration::from_millis(5);
     let mut builder = turmoil::Builder::new();
     builder.epoch(SystemTime::UNIX_EPOCH).rng_seed(1).tick_duration(tick).tcp_capacity(4096);
@@ -101,12 +104,12 @@ fn simulation() -> Sim<'static> {
     builder.build()
 }
 
-fn start_redis(sim: &mut Sim<'_>, system: &System, link_conditions: &LinkConditions, platter: &SimulatedDisk) {
+fn start_redis(sim: &mut Sim<'_>, system: &System, link_conditions: &LinkConditions, disk: &SimulatedDisk) {
     let Some(fsync) = system.redis else { return };
-    let (net, platter) = (Net::simulated(REDIS.into(), Recorder::default(), link_conditions.clone()), platter.clone());
+    let (net, disk) = (Net::simulated(REDIS.into(), Recorder::default(), link_conditions.clone()), disk.clone());
     sim.host(REDIS, move || {
-        let (net, platter) = (net.clone(), platter.clone());
-        async move { host::serve(net, Embedded::load(platter.disk())?, fsync).await }
+        let (net, disk) = (net.clone(), disk.clone());
+        async move { host::serve(net, Embedded::load(disk.disk())?, fsync).await }
     });
 }
 
@@ -114,23 +117,23 @@ fn start_node(
     sim: &mut Sim<'_>,
     system: &'static System,
     (name, cookie): (&str, &'static str),
-    platter: &SimulatedDisk,
+    disk: &SimulatedDisk,
     link_conditions: &LinkConditions,
     monitor: &InvariantMonitor,
 ) {
     let id: Arc<str> = name.into();
-    let peers: Vec<Arc<str>> = ALL.iter().filter(|peer| **peer != name).map(|peer| (*peer).into()).collect();
-    let (net, platter, lives) =
-        (Net::simulated(id.clone(), Recorder::default(), link_conditions.clone()), platter.clone(), Cell::new(0));
+    let peers: Vec<Arc<str>> = NODES.iter().filter(|peer| **peer != name).map(|peer| (*peer).into()).collect();
+    let (net, disk, start_count) =
+        (Net::simulated(id.clone(), Recorder::default(), link_conditions.clone()), disk.clone(), Cell::new(0));
     let monitor = monitor.clone();
     sim.host(name, move || {
-        lives.set(lives.get() + 1);
+        start_count.set(start_count.get() + 1);
         (system.start)(Node {
             id: id.clone(),
             peers: peers.clone(),
             cookie: cookie.into(),
-            rng: dice(lives.get(), &id),
-            disk: platter.disk(),
+            rng: labeled_rng(start_count.get(), &id),
+            disk: disk.disk(),
             clock: Clock::default(),
             net: net.clone(),
             board: monitor.clone(),
@@ -138,16 +141,16 @@ fn start_node(
     });
 }
 
-impl Scene {
+impl TestCluster {
     /// Asks a node.
-    pub(crate) async fn ask(
+    pub(crate) async fn request(
         &mut self,
         node: &str,
         method: &str,
         path: &str,
         headers: &[(&str, &str)],
         body: &str,
-    ) -> Answer {
+    ) -> HttpResponse {
         let mut request = Request::builder().method(method).uri(path).header("host", node);
         if !body.is_empty() {
             request = request.header("content-type", "application/x-www-form-urlencoded");
@@ -159,81 +162,86 @@ impl Scene {
             .body(Full::new(Bytes::copy_from_slice(body.as_bytes())))
             .expect("the tests send only supported requests");
         match self.client.call(&node.into(), request).await {
-            Ok(response) => Answer::of(&response),
-            Err(error) => Answer { status: 0, headers: BTreeMap::new(), body: error.to_string() },
+            Ok(response) => HttpResponse::from_response(&response),
+            Err(error) => HttpResponse { status: 0, headers: BTreeMap::new(), body: error.to_string() },
         }
     }
 
     /// Creates a link.
-    pub(crate) async fn create(&mut self, node: &str, url: &str) -> Answer {
-        self.ask(node, "POST", "/", &[], &format!("url={url}")).await
+    pub(crate) async fn create(&mut self, node: &str, url: &str) -> HttpResponse {
+        self.request(node, "POST", "/", &[], &format!("url={url}")).await
     }
 
     /// Follows a link.
-    pub(crate) async fn follow(&mut self, node: &str, code: &str) -> Answer {
-        self.ask(node, "GET", &format!("/{code}"), &[], "").await
+    pub(crate) async fn follow(&mut self, node: &str, code: &str) -> HttpResponse {
+        self.request(node, "GET", &format!("/{code}"), &[], "").await
     }
 
     /// Follows a link by the node's own copy and by nothing else; whether it has one.
-    pub(crate) async fn caches(&mut self, node: &str, code: &str) -> bool {
-        let answer =
-            self.ask(node, "GET", &format!("/{code}"), &[("cache-control", "max-stale, Only-If-Cached")], "").await;
-        assert!([302, 504].contains(&answer.status), "{answer:?}");
-        answer.status == 302
+    pub(crate) async fn has_cached(&mut self, node: &str, code: &str) -> bool {
+        let response =
+            self.request(node, "GET", &format!("/{code}"), &[("cache-control", "max-stale, Only-If-Cached")], "").await;
+        assert!([302, 504].contains(&response.status), "{response:?}");
+        response.status == 302
     }
 
     /// What each node shows of a link's redirects.
-    pub(crate) async fn redirects(&mut self, code: &str) -> [String; 3] {
-        let mut shown = <[String; 3]>::default();
-        for (shown, node) in shown.iter_mut().zip(ALL) {
-            *shown = self.ask(node, "GET", &format!("/{code}/aggregates"), &[], "").await.body;
+    pub(crate) async fn redirect_counts(&mut self, code: &str) -> [String; 3] {
+        let mut counts = <[String; 3]>::default();
+        for (counts, node) in counts.iter_mut().zip(NODES) {
+            *counts = self.request(node, "GET", &format!("/{code}/aggregates"), &[], "").await.body;
         }
-        shown
+        counts
     }
 
     /// Cuts the first hosts from the others: nothing gets through.
     #[expect(clippy::unused_self, reason = "network faults are requested through the scene")]
-    pub(crate) fn cut(&self, some: &[&str], others: &[&str]) {
-        pairs(some, others).for_each(|(one, other)| turmoil::partition(one, other));
+    pub(crate) fn partition(&self, side_a: &[&str], side_b: &[&str]) {
+        host_pairs(side_a, side_b).for_each(|(host_a, host_b)| turmoil::partition(host_a, host_b));
     }
 
     /// Ends such a cut.
     #[expect(clippy::unused_self, reason = "network faults are requested through the scene")]
-    pub(crate) fn heal(&self, some: &[&str], others: &[&str]) {
-        pairs(some, others).for_each(|(one, other)| turmoil::repair(one, other));
+    pub(crate) fn heal(&self, side_a: &[&str], side_b: &[&str]) {
+        host_pairs(side_a, side_b).for_each(|(host_a, host_b)| turmoil::repair(host_a, host_b));
     }
 
     /// Ends a host's process.
     pub(crate) fn crash(&self, host: &str) {
-        self.orders.borrow_mut().push(Order::Crash(host.to_owned()));
+        self.pending_actions.borrow_mut().push(HostAction::Crash(host.to_owned()));
     }
 
     /// Takes the power from a host: what was not synced is gone.
     pub(crate) fn lose_power(&self, host: &str) {
-        self.orders.borrow_mut().push(Order::LosePower(host.to_owned()));
+        self.pending_actions.borrow_mut().push(HostAction::LosePower(host.to_owned()));
     }
 
     /// Starts it again.
     pub(crate) fn restart(&self, host: &str) {
-        self.orders.borrow_mut().push(Order::Restart(host.to_owned()));
+        self.pending_actions.borrow_mut().push(HostAction::Restart(host.to_owned()));
     }
 
     /// Lets time pass.
-    pub(crate) async fn wait(&self, ms: u64) {
+    pub(crate) async fn sleep_ms(&self, ms: u64) {
         tokio::time::sleep(Duration::from_millis(ms)).await;
     }
 }
 
-fn pairs<'a>(some: &'a [&'a str], others: &'a [&'a str]) -> impl Iterator<Item = (&'a str, &'a str)> {
-    some.iter().flat_map(|one| others.iter().map(|other| (*one, *other)))
+fn host_pairs<'a>(side_a: &'a [&'a str], side_b: &'a [&'a str]) -> impl Iterator<Item = (&'a str, &'a str)> {
+    side_a.iter().flat_map(|host_a| side_b.iter().map(|host_b| (*host_a, *host_b)))
 }
 
-impl Answer {
-    fn of(response: &Response<Bytes>) -> Answer {
-        let text = |value: &hyper::header::HeaderValue| String::from_utf8_lossy(value.as_bytes()).into_owned();
-        Answer {
+impl HttpResponse {
+    fn from_response(response: &Response<Bytes>) -> HttpResponse {
+        let header_to_string =
+            |value: &hyper::header::HeaderValue| String::from_utf8_lossy(value.as_bytes()).into_owned();
+        HttpResponse {
             status: response.status().as_u16(),
-            headers: response.headers().iter().map(|(name, value)| (name.to_string(), text(value))).collect(),
+            headers: response
+                .headers()
+                .iter()
+                .map(|(name, value)| (name.to_string(), header_to_string(value)))
+                .collect(),
             body: String::from_utf8_lossy(response.body()).into_owned(),
         }
     }

@@ -3,27 +3,27 @@
 use std::fs;
 use std::path::Path;
 
-use netsplit::cluster::ready_made::READY_MADE;
+use netsplit::cluster::ready_made::BUILT_IN_CLUSTERS;
 
-use crate::program::{ended_with, netsplit};
+use crate::program::{netsplit, run_expecting_exit};
 
-fn output(directory: &Path, exit_code: i32, arguments: &str) -> String {
-    ended_with(exit_code, netsplit().args(arguments.split(' ')).current_dir(directory)).said()
+fn run_netsplit(directory: &Path, exit_code: i32, arguments: &str) -> String {
+    run_expecting_exit(exit_code, netsplit().args(arguments.split(' ')).current_dir(directory)).combined_output()
 }
 
 #[test]
 fn aliases_and_plus_signs_give_the_same_run_directory_and_capsule() {
-    let [old, new] = ["partition,crash,skew", "partition+kill+clock-skew"].map(|nemesis| {
+    let [with_canonical_names, with_aliases] = ["partition,crash,skew", "partition+kill+clock-skew"].map(|nemesis| {
         let directory = tempfile::tempdir().expect("a temporary directory can be created");
         let run = format!("run raft --workload register --nodes 3 --duration 5s --out out --nemesis {nemesis}");
-        output(directory.path(), 0, &run);
+        run_netsplit(directory.path(), 0, &run);
         let entries = fs::read_dir(directory.path().join("out")).expect("the run was saved").flatten();
         let mut runs = entries.filter(|entry| entry.file_name() != "latest" && entry.path().is_dir());
         let run = runs.next().expect("the run has a directory");
         // The capsule contains the plan and the digest.
         (run.file_name(), fs::read_to_string(run.path().join("capsule.json")).expect("the run has a capsule"))
     });
-    assert_eq!(old, new);
+    assert_eq!(with_canonical_names, with_aliases);
 }
 
 #[test]
@@ -40,7 +40,7 @@ fn a_misspelled_name_is_reported_with_its_file_and_line() {
         ("campaign --accepted", finding, "crash"),
     ] {
         fs::write(directory.path().join("a.toml"), text).expect("the directory is writable");
-        let error = output(directory.path(), 64, &format!("{command} a.toml"));
+        let error = run_netsplit(directory.path(), 64, &format!("{command} a.toml"));
         assert!(error.contains("a.toml") && error.contains(" line 2: "), "{error}");
         assert!(error.contains(&format!("(did you mean `{expected}`?)")), "{error}");
     }
@@ -55,16 +55,20 @@ fn a_missing_server_prints_its_install_command() {
         // With an empty directory as its PATH, netsplit cannot find `mongod`.
         let mut command = netsplit();
         command.args(arguments.split(' ')).current_dir(&directory).env("PATH", directory.path());
-        let printed = ended_with(exit_code, &mut command).said().split_whitespace().collect::<Vec<_>>().join(" ");
+        let output = run_expecting_exit(exit_code, &mut command)
+            .combined_output()
+            .split_whitespace()
+            .collect::<Vec<_>>()
+            .join(" ");
         let hint = "`mongod` is not installed; install it with `micromamba install -c conda-forge mongodb`";
-        assert!(printed.contains(hint), "{arguments}: {printed}");
+        assert!(output.contains(hint), "{arguments}: {output}");
     }
 }
 
 #[test]
 fn the_manual_lists_every_built_in_server_with_its_install_command() {
     let page = include_str!("../../docs/servers.md");
-    for server in READY_MADE {
+    for server in BUILT_IN_CLUSTERS {
         let install = server.server.install.split(" (").next().unwrap_or_default();
         assert!(page.contains(&format!("| `{}` |", server.name)) && page.contains(install), "{}", server.name);
     }

@@ -8,8 +8,8 @@ use netsplit::cluster::{self, ProgramCluster};
 use netsplit::registry::NEMESES;
 use serde_json::{Value, json};
 
-use crate::program::{ended_with, netsplit};
-use crate::schema::flaws;
+use crate::program::{netsplit, run_expecting_exit};
+use crate::schema::validation_errors;
 
 const SCHEMA: &str = include_str!("../../schema/netsplit.schema.json");
 const REFERENCE: &str = include_str!("../../docs/config.md");
@@ -18,7 +18,7 @@ const REFERENCE: &str = include_str!("../../docs/config.md");
 const BASE: &str = "command = 'a'\nregisters = { read.redis = 'GET {key}', write.redis = 'SET {key} {value}' }";
 
 /// The tables with required keys. An example can show one of their keys and omit the others.
-const TABLES: &str = "
+const TABLES_WITH_REQUIRED_KEYS: &str = "
 set = { add.put = '/{value}', read.get = '/' }
 counter = { increment.put = '/{key}', read.get = '/{key}' }
 lists = { append.put = '/{key}/{value}', read.get = '/{key}' }
@@ -42,7 +42,7 @@ fn parse(text: &str) -> toml::Table {
     text.parse().unwrap_or_else(|error| panic!("{text}\n{error}"))
 }
 
-fn read(config: &toml::Table) -> Result<ProgramCluster, String> {
+fn load_config(config: &toml::Table) -> Result<ProgramCluster, String> {
     let file = tempfile::NamedTempFile::new().expect("a temporary file can be created");
     fs::write(&file, config.to_string()).expect("the temporary file is writable");
     cluster::read(file.path()).map_err(|error| error.reason)
@@ -76,19 +76,20 @@ fn expected_by_serde(path: &str, value: Value) -> BTreeSet<String> {
 /// Returns the path of every key that the parser accepts, without the keys inside aliased tables.
 fn parser_keys() -> BTreeSet<String> {
     // The top-level login keys are not fields, so the top-level keys are also taken from the parser's own error.
-    let error = read(&parse("'?' = 1")).expect_err("the key is unknown");
-    let documented: Vec<&str> = error.split_once("valid keys: ").expect("the keys are listed").1.split(", ").collect();
+    let error = load_config(&parse("'?' = 1")).expect_err("the key is unknown");
+    let top_level_keys: Vec<&str> =
+        error.split_once("valid keys: ").expect("the keys are listed").1.split(", ").collect();
     let fields = |path: &str| expected_by_serde(path, json!({ "?": 1 }));
-    let request = fields("REQUEST");
+    let request_keys = fields("REQUEST");
     let mut keys: BTreeSet<String> = fields("").into_iter().filter(|key| key != "file").collect();
-    keys.extend(request.iter().map(|key| format!("REQUEST.{key}")));
-    let mut open: Vec<String> = documented.into_iter().map(str::to_owned).collect();
-    while let Some(path) = open.pop() {
+    keys.extend(request_keys.iter().map(|key| format!("REQUEST.{key}")));
+    let mut pending_paths: Vec<String> = top_level_keys.into_iter().map(str::to_owned).collect();
+    while let Some(path) = pending_paths.pop() {
         let tables = [path.clone(), format!("{path}.NAME")].map(|table| (fields(&table), table));
         if let Some((inner, table)) = tables.into_iter().find(|(inner, _)| !inner.is_empty())
-            && inner != request
+            && inner != request_keys
         {
-            open.extend(inner.iter().map(|key| format!("{table}.{key}")));
+            pending_paths.extend(inner.iter().map(|key| format!("{table}.{key}")));
         }
         keys.insert(path);
     }
@@ -96,18 +97,18 @@ fn parser_keys() -> BTreeSet<String> {
 }
 
 /// Returns the text of each entry of the reference, by its key.
-fn entries() -> BTreeMap<&'static str, &'static str> {
+fn reference_entries() -> BTreeMap<&'static str, &'static str> {
     let entry = |text: &'static str| text.split("\n## ").next()?.split_once("`\n\n");
     REFERENCE.split("\n### `").skip(1).map(|text| entry(text).expect("the heading is a key")).collect()
 }
 
-fn examples(page: &str) -> impl Iterator<Item = &str> {
+fn toml_examples(page: &str) -> impl Iterator<Item = &str> {
     page.split("```toml\n").skip(1).filter_map(|rest| rest.split("```").next())
 }
 
 #[test]
 fn the_schema_command_prints_the_schema() {
-    assert_eq!(ended_with(0, netsplit().arg("schema")).stdout, SCHEMA);
+    assert_eq!(run_expecting_exit(0, netsplit().arg("schema")).stdout, SCHEMA);
 }
 
 #[test]
@@ -117,7 +118,7 @@ fn the_schema_has_exactly_the_keys_of_the_parser() {
 
 #[test]
 fn the_reference_has_exactly_the_keys_of_the_parser() {
-    let entries = entries();
+    let entries = reference_entries();
     let aliases = entries.values().filter_map(|text| text.split_once("Also accepted as `")?.1.split('`').next());
     assert_eq!(entries.keys().copied().chain(aliases).map(str::to_owned).collect::<BTreeSet<_>>(), parser_keys());
 }
@@ -130,7 +131,7 @@ fn the_schema_has_exactly_the_enum_values_of_the_parser() {
         let values: BTreeSet<String> = serde_json::from_value(rule["enum"].clone()).unwrap_or_default();
         if path == "tolerates" {
             assert!(NEMESES.iter().flat_map(|nemesis| nemesis.families).all(|family| values.contains(*family)));
-            read(&parse(&format!("{BASE}\ntolerates = {}", rule["enum"]))).expect("every family is valid");
+            load_config(&parse(&format!("{BASE}\ntolerates = {}", rule["enum"]))).expect("every family is valid");
         } else {
             assert_eq!(values, expected_by_serde(&path, probe), "{path}");
         }
@@ -139,19 +140,19 @@ fn the_schema_has_exactly_the_enum_values_of_the_parser() {
 
 #[test]
 fn every_key_has_a_description_a_default_and_an_example() {
-    let (schema, entries) = (schema(), entries());
+    let (schema, entries) = (schema(), reference_entries());
     for (path, rule) in schema_keys(&schema).into_iter().filter(|(_, rule)| rule["deprecated"] != true) {
         let description = rule["description"].as_str().expect("every key has a description");
         let has_default = |text: &str| text.contains(" Default: ") || text.contains(" Required.");
         assert!(!rule["default"].is_null() || has_default(description), "{path}");
         let (entry, key) = (entries[path.as_str()], path.rsplit('.').next().expect("a path has a key"));
-        assert!(has_default(entry) && examples(entry).any(|example| example.contains(key)), "{path}");
+        assert!(has_default(entry) && toml_examples(entry).any(|example| example.contains(key)), "{path}");
     }
 }
 
 #[test]
 fn the_documented_defaults_are_the_defaults_of_the_parser() {
-    let config = read(&parse(&format!("{BASE}\nservices.x.command = 'a'\nmaelstrom.workload = 'echo'")));
+    let config = load_config(&parse(&format!("{BASE}\nservices.x.command = 'a'\nmaelstrom.workload = 'echo'")));
     let config = config.expect("the config is valid");
     let mut actual = json!(config);
     // Capsules store the old names, and omit the default request timeout.
@@ -159,16 +160,16 @@ fn the_documented_defaults_are_the_defaults_of_the_parser() {
     actual["startup_timeout"] = actual["start"].clone();
     actual["settle_time"] = actual["quiet"].clone();
     actual["request_timeout"] = format!("{:?}", config.deadline).into();
-    let (schema, entries, mut compared) = (schema(), entries(), 0);
+    let (schema, entries, mut compared_count) = (schema(), reference_entries(), 0);
     for (path, rule) in schema_keys(&schema) {
         let value = actual.pointer(&format!("/{}", path.replace('.', "/"))).filter(|value| !value.is_object());
         if let (Some(value), Some(default)) = (value, rule.get("default")) {
             assert_eq!(value, default, "{path}");
             assert!(entries[path.as_str()].contains(&format!("Default: `{default}`")), "{path}");
-            compared += 1;
+            compared_count += 1;
         }
     }
-    assert!(compared >= 15, "only {compared} defaults were compared");
+    assert!(compared_count >= 15, "only {compared_count} defaults were compared");
 }
 
 #[test]
@@ -181,20 +182,22 @@ fn every_example_in_the_manual_parses_and_matches_the_schema() {
         include_str!("../../docs/real-time.md"),
     ];
     let schema = schema();
-    for example in pages.into_iter().flat_map(examples) {
-        let (mut config, own) = (parse(BASE), parse(example));
-        if own.contains_key("command") && own.contains_key("client") {
+    for example in pages.into_iter().flat_map(toml_examples) {
+        let (mut config, example_config) = (parse(BASE), parse(example));
+        if example_config.contains_key("command") && example_config.contains_key("client") {
             config.clear();
         }
-        config.extend(parse(TABLES).into_iter().filter(|(table, _)| own.contains_key(table)));
-        for (key, value) in own {
+        config.extend(
+            parse(TABLES_WITH_REQUIRED_KEYS).into_iter().filter(|(table, _)| example_config.contains_key(table)),
+        );
+        for (key, value) in example_config {
             match (config.get_mut(&key), value) {
                 (Some(toml::Value::Table(table)), toml::Value::Table(keys)) => table.extend(keys),
                 (_, value) => drop(config.insert(key, value)),
             }
         }
-        assert_eq!(read(&config).err(), None, "{example}");
-        assert_eq!(flaws(&to_json(config.into()), &schema), [""; 0], "{example}");
+        assert_eq!(load_config(&config).err(), None, "{example}");
+        assert_eq!(validation_errors(&to_json(config.into()), &schema), [""; 0], "{example}");
     }
 }
 
@@ -213,7 +216,7 @@ fn every_config_in_the_repository_matches_the_schema() {
         let configs: Vec<_> = files.filter(|(table, _)| table.contains_key("command")).collect();
         assert!(!configs.is_empty(), "{directory} has no config files");
         for (config, path) in configs {
-            assert_eq!(flaws(&to_json(config.into()), &schema), [""; 0], "{}", path.display());
+            assert_eq!(validation_errors(&to_json(config.into()), &schema), [""; 0], "{}", path.display());
         }
     }
 }
@@ -222,6 +225,6 @@ fn every_config_in_the_repository_matches_the_schema() {
 fn the_schema_rejects_mistakes_at_every_level() {
     for mistake in ["timeout = '5s'", "nodes = 0", "environment.A = 1", "also.db.nodes = 1", "monotonic.a.gte = '/'"] {
         let config = to_json(parse(&format!("{BASE}\n{mistake}")).into());
-        assert!(!flaws(&config, &schema()).is_empty(), "{mistake}");
+        assert!(!validation_errors(&config, &schema()).is_empty(), "{mistake}");
     }
 }

@@ -9,9 +9,9 @@ use netsplit::plan::Config;
 use netsplit::plan::case::Case;
 use netsplit::simulate;
 
-use crate::draw;
+use crate::generate_builtin_case;
 
-fn case(system: &str, workload: &str, nemesis: &str, seed: u64) -> Case {
+fn generate_case(system: &str, workload: &str, nemesis: &str, seed: u64) -> Case {
     let config = Config {
         system: system.into(),
         workload: workload.into(),
@@ -20,41 +20,41 @@ fn case(system: &str, workload: &str, nemesis: &str, seed: u64) -> Case {
         rate: 40,
         ..Config::default()
     };
-    draw(seed, &config)
+    generate_builtin_case(seed, &config)
 }
 
-fn judged(case: &Case) -> Results {
-    judge::judge(case, &simulate::run(case).expect("nothing real is needed"))
+fn run_and_check(case: &Case) -> Results {
+    judge::check_run(case, &simulate::run(case).expect("nothing real is needed"))
 }
 
 #[test]
-fn copies_agree_and_nothing_acknowledged_is_lost_under_cuts_crashes_and_power_losses() {
+fn replicas_converge_and_keep_acknowledged_writes_under_partitions_crashes_and_power_loss() {
     for workload in ["set", "retarget", "claim", "siblings", "lifecycle", "counter"] {
         for seed in 0..2 {
-            let results = judged(&case("crdt", workload, "partition,crash,power-loss", seed));
+            let results = run_and_check(&generate_case("crdt", workload, "partition,crash,power-loss", seed));
             assert_eq!(results.overall, Overall::Valid, "{workload}, seed {seed}: {:?}", results.evidence().next());
         }
     }
 }
 
 #[test]
-fn a_copy_that_replaces_in_place_of_merging_loses_counts_and_updates_without_any_fault() {
+fn overwriting_instead_of_merging_loses_counts_and_updates_without_faults() {
     for (workload, anomalies) in [
         ("counter", ["below-lower-bound", "inexact-final-read"]),
         ("retarget", ["divergence", "divergence"]),
         ("siblings", ["lost", "lost"]),
     ] {
-        let results = judged(&case("crdt-lossy", workload, "none", 0));
-        let caught = results.evidence().any(|(_, evidence)| anomalies.contains(&evidence.anomaly.as_str()));
-        assert!(caught, "{workload}: {:?}", results.overall);
+        let results = run_and_check(&generate_case("crdt-lossy", workload, "none", 0));
+        let is_detected = results.evidence().any(|(_, evidence)| anomalies.contains(&evidence.anomaly.as_str()));
+        assert!(is_detected, "{workload}: {:?}", results.overall);
     }
 }
 
 #[test]
-fn one_plan_gives_the_same_bytes_twice() {
+fn same_plan_produces_the_same_digest() {
     for seed in 0..3 {
-        let case = case("crdt", "retarget", "partition,crash,power-loss", seed);
-        let run = || digest::of(&simulate::run(&case).expect("nothing real is needed"));
-        assert_eq!(run(), run(), "seed {seed}");
+        let case = generate_case("crdt", "retarget", "partition,crash,power-loss", seed);
+        let run_digest = || digest::compute(&simulate::run(&case).expect("nothing real is needed"));
+        assert_eq!(run_digest(), run_digest(), "seed {seed}");
     }
 }

@@ -8,20 +8,20 @@ use netsplit::capsule::digest;
 use netsplit::plan::Config;
 use netsplit::registry::{Registry, SYSTEMS};
 use netsplit::simulate;
-use netsplit_systems::node::monitor::states::{NodeState, Says};
+use netsplit_systems::node::monitor::states::{NodeState, StateChange};
 use netsplit_systems::system::Offer;
 
-use crate::draw;
+use crate::generate_builtin_case;
 
 /// A line for a system: its name and how its digest begins.
-const KNOWN: &str = include_str!("digests.txt");
+const EXPECTED_DIGESTS: &str = include_str!("digests.txt");
 
 /// A change of a system, a workload, the faults or the clients changes runs; one of nothing else that does has let something in that
 /// no plan holds.
 #[test]
-fn a_run_of_every_system_has_the_digest_that_is_known() {
+fn every_system_matches_its_recorded_digest() {
     let registry = Registry::builtin();
-    let mut now = String::new();
+    let mut actual_digests = String::new();
     for system in SYSTEMS {
         let workload = registry.workload_for(system).expect("every system serves a workload");
         let config = Config {
@@ -31,15 +31,20 @@ fn a_run_of_every_system_has_the_digest_that_is_known() {
             time_limit: Duration::from_secs(6),
             ..Config::default()
         };
-        let recording = simulate::run(&draw(7, &config)).expect("embedded Redis needs nothing");
-        let holds = |state: &NodeState| matches!(state.says, Says::Holds(_, Some(_)));
-        assert!(!system.offers.contains(&Offer::Links) || recording.states.iter().any(holds), "{}", system.name);
-        writeln!(now, "{} {}", system.name, &digest::of(&recording)[..16]).expect("a text takes all");
+        let recording = simulate::run(&generate_builtin_case(7, &config)).expect("embedded Redis needs nothing");
+        let has_stored_value = |state: &NodeState| matches!(state.says, StateChange::Holds(_, Some(_)));
+        assert!(
+            !system.offers.contains(&Offer::Links) || recording.states.iter().any(has_stored_value),
+            "{}",
+            system.name
+        );
+        writeln!(actual_digests, "{} {}", system.name, &digest::compute(&recording)[..16]).expect("a text takes all");
     }
-    let differ: Vec<&str> = now.lines().filter(|line| !KNOWN.lines().any(|known| known == *line)).collect();
+    let mismatches: Vec<&str> =
+        actual_digests.lines().filter(|line| !EXPECTED_DIGESTS.lines().any(|expected| expected == *line)).collect();
     assert!(
-        differ.is_empty() && now.lines().count() == KNOWN.lines().count(),
-        "{} differ: {differ:#?}\n{now}",
-        differ.len()
+        mismatches.is_empty() && actual_digests.lines().count() == EXPECTED_DIGESTS.lines().count(),
+        "{} differ: {mismatches:#?}\n{actual_digests}",
+        mismatches.len()
     );
 }

@@ -2,59 +2,61 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::program::{ended_with, netsplit};
+use crate::program::{netsplit, run_expecting_exit};
 
 /// A short run of the planted bug, and its folder.
-fn caught(out: &Path) -> PathBuf {
+fn create_failing_run(out_dir: &Path) -> PathBuf {
     let arguments =
         ["--system=redis-stale-cache", "--workload=register", "--nemesis", "none", "--seed", "3", "--time-limit", "3s"];
-    ended_with(1, netsplit().arg("run").args(arguments).arg("--out").arg(out));
-    out.join("redis-stale-cache-register-none-3")
+    run_expecting_exit(1, netsplit().arg("run").args(arguments).arg("--out").arg(out_dir));
+    out_dir.join("redis-stale-cache-register-none-3")
 }
 
-fn explained(arguments: &[&str], run: &Path) -> String {
-    ended_with(1, netsplit().arg("explain").args(arguments).arg(run)).stdout
+fn run_explain(arguments: &[&str], run_path: &Path) -> String {
+    run_expecting_exit(1, netsplit().arg("explain").args(arguments).arg(run_path)).stdout
 }
 
 #[test]
-fn a_folder_and_its_capsule_alone_tell_the_same_story() {
-    let out = tempfile::tempdir().unwrap();
-    let folder = caught(out.path());
-    let from_folder = explained(&["--width", "90"], &folder);
-    for said in ["invalid", "Explanation", "no valid order exists", "The variant redis has this fix", "netsplit replay"]
+fn run_directory_and_standalone_capsule_give_the_same_explanation() {
+    let out_dir = tempfile::tempdir().unwrap();
+    let run_dir = create_failing_run(out_dir.path());
+    let from_dir = run_explain(&["--width", "90"], &run_dir);
+    for expected in
+        ["invalid", "Explanation", "no valid order exists", "The variant redis has this fix", "netsplit replay"]
     {
-        assert!(from_folder.contains(said), "`{said}` is missing in:\n{from_folder}");
+        assert!(from_dir.contains(expected), "`{expected}` is missing in:\n{from_dir}");
     }
-    let alone = out.path().join("capsule.json");
-    std::fs::copy(folder.join("capsule.json"), &alone).unwrap();
-    let from_capsule = explained(&["--width", "90"], &alone);
+    let standalone_capsule = out_dir.path().join("capsule.json");
+    std::fs::copy(run_dir.join("capsule.json"), &standalone_capsule).unwrap();
+    let from_capsule = run_explain(&["--width", "90"], &standalone_capsule);
     // but for the diagram of messages, which a folder does not keep, and for the path of the capsule
-    let story = |text: &str| -> Vec<String> {
-        let kept = text.lines().filter(|line| !line.contains("capsule.json") && !line.trim().is_empty());
-        let lines: Vec<String> = kept.map(str::to_owned).collect();
-        let messages = lines.iter().position(|line| line == "Message diagram");
-        let after = lines.iter().position(|line| line.contains("more violation") || line.starts_with("How the system"));
-        match (messages, after) {
+    let comparable_lines = |text: &str| -> Vec<String> {
+        let relevant_lines = text.lines().filter(|line| !line.contains("capsule.json") && !line.trim().is_empty());
+        let lines: Vec<String> = relevant_lines.map(str::to_owned).collect();
+        let diagram_start = lines.iter().position(|line| line == "Message diagram");
+        let diagram_end =
+            lines.iter().position(|line| line.contains("more violation") || line.starts_with("How the system"));
+        match (diagram_start, diagram_end) {
             (Some(from), Some(to)) => [&lines[..from], &lines[to..]].concat(),
             _ => lines,
         }
     };
-    assert_eq!(story(&from_folder), story(&from_capsule));
+    assert_eq!(comparable_lines(&from_dir), comparable_lines(&from_capsule));
 }
 
 #[test]
-fn nothing_but_a_terminal_gets_colours() {
-    let out = tempfile::tempdir().unwrap();
-    assert!(!explained(&[], &caught(out.path())).contains('\u{1b}'));
+fn piped_output_has_no_color_codes() {
+    let out_dir = tempfile::tempdir().unwrap();
+    assert!(!run_explain(&[], &create_failing_run(out_dir.path())).contains('\u{1b}'));
 }
 
 #[test]
-fn what_is_no_run_is_wrong_use_and_says_which_file() {
-    let out = tempfile::tempdir().unwrap();
-    let stdout = ended_with(64, netsplit().arg("explain").arg(out.path())).stderr;
-    assert!(stdout.contains("capsule.json"), "{stdout}");
-    let folder = caught(out.path());
-    std::fs::write(folder.join("history.jsonl"), "{\"index\":").unwrap();
-    let stdout = ended_with(64, netsplit().arg("explain").arg(&folder)).stderr;
-    assert!(stdout.contains("history.jsonl") && stdout.contains('1'), "{stdout}");
+fn invalid_run_directory_is_a_usage_error_naming_the_file() {
+    let out_dir = tempfile::tempdir().unwrap();
+    let stderr = run_expecting_exit(64, netsplit().arg("explain").arg(out_dir.path())).stderr;
+    assert!(stderr.contains("capsule.json"), "{stderr}");
+    let run_dir = create_failing_run(out_dir.path());
+    std::fs::write(run_dir.join("history.jsonl"), "{\"index\":").unwrap();
+    let stderr = run_expecting_exit(64, netsplit().arg("explain").arg(&run_dir)).stderr;
+    assert!(stderr.contains("history.jsonl") && stderr.contains('1'), "{stderr}");
 }

@@ -5,48 +5,48 @@ use std::fs;
 
 use netsplit::capsule::resolve_latest;
 
-use crate::program::{ended, ended_with, netsplit};
+use crate::program::{netsplit, run_expecting_exit, run_to_completion};
 
 /// A capsule that can be run.
-fn good() -> String {
-    let folder = tempfile::tempdir().expect("a temporary directory can be created");
-    let named = ["run", "--workload", "claim", "--nemesis", "partition,crash"];
+fn valid_capsule() -> String {
+    let dir = tempfile::tempdir().expect("a temporary directory can be created");
+    let base_args = ["run", "--workload", "claim", "--nemesis", "partition,crash"];
     let arguments = ["--time-limit", "2s", "--seed", "2", "--out", "runs"];
-    let _valid_or_vacuous = ended(netsplit().args(named).args(arguments).current_dir(folder.path()));
-    fs::read_to_string(resolve_latest(&folder.path().join("runs/latest/capsule.json"))).expect("a capsule was written")
+    let _valid_or_vacuous = run_to_completion(netsplit().args(base_args).args(arguments).current_dir(dir.path()));
+    fs::read_to_string(resolve_latest(&dir.path().join("runs/latest/capsule.json"))).expect("a capsule was written")
 }
 
 /// How `command` refuses a capsule with this content.
-fn refusal(command: &str, content: &[u8]) -> String {
-    let folder = tempfile::tempdir().expect("a temporary directory can be created");
-    fs::write(folder.path().join("bad.json"), content).expect("the directory is writable");
-    let said = ended_with(64, netsplit().args([command, "bad.json"]).current_dir(folder.path())).stderr;
-    assert!(said.lines().count() == 1 && said.contains("bad.json: "), "{said}");
-    assert!(!said.trim_end().contains(char::is_control), "{said:?}");
-    assert_eq!(fs::read_dir(folder.path()).expect("it is there").count(), 1, "something was written: {said}");
-    said
+fn rejection_message(command: &str, content: &[u8]) -> String {
+    let dir = tempfile::tempdir().expect("a temporary directory can be created");
+    fs::write(dir.path().join("bad.json"), content).expect("the directory is writable");
+    let stderr = run_expecting_exit(64, netsplit().args([command, "bad.json"]).current_dir(dir.path())).stderr;
+    assert!(stderr.lines().count() == 1 && stderr.contains("bad.json: "), "{stderr}");
+    assert!(!stderr.trim_end().contains(char::is_control), "{stderr:?}");
+    assert_eq!(fs::read_dir(dir.path()).expect("it is there").count(), 1, "something was written: {stderr}");
+    stderr
 }
 
 /// The capsule with another value at `pointer`.
-fn with(good: &str, pointer: &str, value: serde_json::Value) -> Vec<u8> {
-    let mut capsule: serde_json::Value = serde_json::from_str(good).expect("it is JSON");
+fn with_value(capsule_json: &str, pointer: &str, value: serde_json::Value) -> Vec<u8> {
+    let mut capsule: serde_json::Value = serde_json::from_str(capsule_json).expect("it is JSON");
     *capsule.pointer_mut(pointer).unwrap_or_else(|| panic!("no {pointer}")) = value;
     serde_json::to_vec(&capsule).expect("it has a JSON form")
 }
 
 #[test]
-fn sizes_and_times_that_no_run_has_are_refused() {
+fn rejects_out_of_range_sizes_and_times() {
     use serde_json::json;
-    let good = good();
-    let script = |count: usize| json!(vec![json!([]); count]);
-    let read = json!({"f": "read", "key": "k", "args": vec!["x"; 1_000_000]});
-    let many = vec!["n1"; 2000];
+    let capsule_json = valid_capsule();
+    let empty_scripts = |count: usize| json!(vec![json!([]); count]);
+    let oversized_read = json!({"f": "read", "key": "k", "args": vec!["x"; 1_000_000]});
+    let many_hosts = vec!["n1"; 2000];
     let cases = [
         ("/plan/nodes", json!((0..200).map(|n| format!("n{n}")).collect::<Vec<_>>()), "number of nodes"),
         ("/plan/nodes", json!([]), "number of nodes"),
-        ("/plan/scripts", script(100_000), "number of clients"),
-        ("/plan/scripts", script(0), "number of clients"),
-        ("/plan/finale", json!(vec![read; 3]), "number of operations"),
+        ("/plan/scripts", empty_scripts(100_000), "number of clients"),
+        ("/plan/scripts", empty_scripts(0), "number of clients"),
+        ("/plan/finale", json!(vec![oversized_read; 3]), "number of operations"),
         ("/plan/tick_ms", json!(0), "tick"),
         ("/plan/length_ms", json!(u64::MAX), "length"),
         ("/plan/quiet_ms", json!(u64::MAX), "settle time"),
@@ -61,48 +61,49 @@ fn sizes_and_times_that_no_run_has_are_refused() {
         (
             "/plan/schedule/0",
             json!({"id": 0, "at_ms": 1, "lasts_ms": 1, "fault": "cut", "kind": "drop",
-            "sides": [many.clone(), many]}),
+            "sides": [many_hosts.clone(), many_hosts]}),
             "names in a fault",
         ),
     ];
-    for (pointer, value, word) in cases {
-        let said = refusal("replay", &with(&good, pointer, value));
-        assert!(said.contains(word), "{pointer}: {said}");
+    for (pointer, value, expected_message) in cases {
+        let stderr = rejection_message("replay", &with_value(&capsule_json, pointer, value));
+        assert!(stderr.contains(expected_message), "{pointer}: {stderr}");
     }
 }
 
 #[test]
-fn a_tick_that_makes_a_long_run_endless_is_refused() {
-    let good =
-        good().replace("\"tick_ms\": 5", "\"tick_ms\": 1").replace("\"length_ms\": 2000", "\"length_ms\": 86400000");
-    assert!(refusal("replay", good.as_bytes()).contains("ticks"));
+fn rejects_a_run_with_too_many_ticks() {
+    let capsule_json = valid_capsule()
+        .replace("\"tick_ms\": 5", "\"tick_ms\": 1")
+        .replace("\"length_ms\": 2000", "\"length_ms\": 86400000");
+    assert!(rejection_message("replay", capsule_json.as_bytes()).contains("ticks"));
 }
 
 #[test]
-fn clients_that_may_wait_for_days_are_refused() {
-    let said = refusal("replay", &with(&good(), "/plan/deadline_ms", 3_600_000.into()));
-    assert!(said.contains("ticks"), "{said}");
+fn rejects_a_request_timeout_that_allows_too_many_ticks() {
+    let stderr = rejection_message("replay", &with_value(&valid_capsule(), "/plan/deadline_ms", 3_600_000.into()));
+    assert!(stderr.contains("ticks"), "{stderr}");
 }
 
 #[test]
-fn nodes_that_leave_very_many_final_reads_unanswered_are_stuck() {
+fn many_timed_out_final_reads_are_reported_as_a_recovery_failure() {
     use serde_json::json;
-    let mut capsule: serde_json::Value = serde_json::from_str(&good()).expect("it is JSON");
+    let mut capsule: serde_json::Value = serde_json::from_str(&valid_capsule()).expect("it is JSON");
     let reads = vec![capsule["plan"]["finale"][0].clone(); 1200];
     capsule["plan"]["finale"] = json!(reads);
-    let folder = tempfile::tempdir().expect("a temporary directory can be created");
+    let dir = tempfile::tempdir().expect("a temporary directory can be created");
     // No answer comes as soon as that, and each read is tried at least once.
     capsule["plan"]["deadline_ms"] = json!(1);
-    fs::write(folder.path().join("long.json"), capsule.to_string()).expect("the directory is writable");
-    let stdout = ended_with(3, netsplit().args(["explain", "long.json"]).current_dir(folder.path())).stdout;
+    fs::write(dir.path().join("long.json"), capsule.to_string()).expect("the directory is writable");
+    let stdout = run_expecting_exit(3, netsplit().args(["explain", "long.json"]).current_dir(dir.path())).stdout;
     let text = stdout.split_whitespace().collect::<Vec<_>>().join(" ");
     assert!(text.contains("5 nodes failed to recover") && !text.contains("panicked"), "{stdout}");
 }
 
 #[test]
-fn names_that_lead_elsewhere_or_into_the_terminal_are_refused() {
+fn rejects_path_traversal_invalid_names_and_terminal_escapes() {
     use serde_json::json;
-    let good = good();
+    let capsule_json = valid_capsule();
     let cases = [
         ("/plan/system", json!("../../etc/passwd"), "unknown system"),
         ("/plan/workload", json!("/tmp/x"), "unknown workload"),
@@ -116,40 +117,41 @@ fn names_that_lead_elsewhere_or_into_the_terminal_are_refused() {
         ("/digest", json!("\u{1b}[2J"), "digest"),
         ("/netsplit", json!("\u{1b}[2J"), "netsplit"),
     ];
-    for (pointer, value, word) in cases {
+    for (pointer, value, expected_message) in cases {
         for command in ["replay", "shrink"] {
-            let said = refusal(command, &with(&good, pointer, value.clone()));
-            assert!(said.contains(word), "{pointer}: {said}");
+            let stderr = rejection_message(command, &with_value(&capsule_json, pointer, value.clone()));
+            assert!(stderr.contains(expected_message), "{pointer}: {stderr}");
         }
     }
 }
 
 #[test]
-fn another_version_s_capsule_is_refused_with_what_to_do() {
-    let mut capsule: serde_json::Value = serde_json::from_str(&good()).expect("it is JSON");
+fn rejects_a_capsule_from_another_version_with_a_hint() {
+    let mut capsule: serde_json::Value = serde_json::from_str(&valid_capsule()).expect("it is JSON");
     capsule["netsplit"] = "9.8.7".into();
     capsule["plan"] = serde_json::json!({"format": 99, "something": "of the future"});
-    let said = refusal("replay", capsule.to_string().as_bytes());
-    assert!(said.contains("format 99") && said.contains("replay it with netsplit 9.8.7"), "{said}");
+    let stderr = rejection_message("replay", capsule.to_string().as_bytes());
+    assert!(stderr.contains("format 99") && stderr.contains("replay it with netsplit 9.8.7"), "{stderr}");
 }
 
 #[cfg(unix)]
 #[test]
-fn a_pipe_in_the_place_of_a_file_is_not_waited_for() {
-    let folder = tempfile::tempdir().expect("a temporary directory can be created");
-    let at = folder.path();
-    fs::create_dir_all(at.join("runs/strange")).expect("the directory is writable");
-    fs::write(at.join("runs/strange/capsule.json"), good()).expect("the directory is writable");
+fn rejects_a_fifo_without_blocking() {
+    let dir = tempfile::tempdir().expect("a temporary directory can be created");
+    let root = dir.path();
+    fs::create_dir_all(root.join("runs/strange")).expect("the directory is writable");
+    fs::write(root.join("runs/strange/capsule.json"), valid_capsule()).expect("the directory is writable");
     for pipe in ["runs/strange/results.json", "campaign.json", "pipe"] {
-        let made = std::process::Command::new("mkfifo").arg(at.join(pipe)).status().expect("every Unix has it");
-        assert!(made.success());
+        let mkfifo_status =
+            std::process::Command::new("mkfifo").arg(root.join(pipe)).status().expect("every Unix has it");
+        assert!(mkfifo_status.success());
     }
     for arguments in [["replay", "pipe"], ["explain", "runs/strange"], ["merge", "."]] {
-        let said = ended_with(64, netsplit().args(arguments).current_dir(at)).stderr;
-        assert!(said.contains("it is no file"), "{said}");
+        let stderr = run_expecting_exit(64, netsplit().args(arguments).current_dir(root)).stderr;
+        assert!(stderr.contains("it is no file"), "{stderr}");
     }
     let arguments = ["run", "--time-limit", "1s", "--nemesis", "none", "--out", "runs"];
-    ended_with(0, netsplit().args(arguments).current_dir(at));
-    let index = fs::read_to_string(at.join("runs/index.html")).expect("the index was written");
+    run_expecting_exit(0, netsplit().args(arguments).current_dir(root));
+    let index = fs::read_to_string(root.join("runs/index.html")).expect("the index was written");
     assert!(index.contains("strange: results.json: it is no file"), "{index}");
 }

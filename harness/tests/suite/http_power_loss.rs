@@ -4,50 +4,55 @@ use netsplit::registry::Registry;
 use netsplit_systems::shortener::code;
 use netsplit_systems::system::{Offer, System};
 
-use crate::cluster::{ALL, play};
+use crate::cluster::{NODES, run_scenario};
 use crate::http_api::shorteners;
 
 /// What a variant shows after all its hosts, Redis included, lost their power right after its answers: a link, one that was
 /// deleted, and how often the first was followed.
-fn after_a_power_loss(system: &'static System) -> (u16, u16, String) {
-    play(system, async move |scene| {
-        let (kept, deleted) = (code("https://example.com"), code("https://keathley.io"));
+fn state_after_power_loss(system: &'static System) -> (u16, u16, String) {
+    run_scenario(system, async move |cluster| {
+        let (live_code, deleted_code) = (code("https://example.com"), code("https://keathley.io"));
         for url in ["https://keathley.io", "https://example.com"] {
-            assert_eq!(scene.create("n1", url).await.status, 201, "{}", system.name);
+            assert_eq!(cluster.create("n1", url).await.status, 201, "{}", system.name);
         }
-        assert_eq!(scene.follow("n1", &kept).await.status, 302, "{}", system.name);
+        assert_eq!(cluster.follow("n1", &live_code).await.status, 302, "{}", system.name);
         if system.offers.contains(&Offer::Delete) {
-            assert_eq!(scene.ask("n1", "DELETE", &format!("/{deleted}"), &[], "").await.status, 204, "{}", system.name);
+            assert_eq!(
+                cluster.request("n1", "DELETE", &format!("/{deleted_code}"), &[], "").await.status,
+                204,
+                "{}",
+                system.name
+            );
         }
-        let hosts = ALL.into_iter().chain(system.redis.map(|_| "redis"));
-        hosts.clone().for_each(|host| scene.lose_power(host));
-        scene.wait(100).await;
-        hosts.for_each(|host| scene.restart(host));
-        scene.wait(2000).await;
-        let count = scene.redirects(&kept).await[1].clone();
-        let shown = scene.follow("n2", &kept).await.status;
-        (shown, scene.follow("n2", &deleted).await.status, count)
+        let hosts = NODES.into_iter().chain(system.redis.map(|_| "redis"));
+        hosts.clone().for_each(|host| cluster.lose_power(host));
+        cluster.sleep_ms(100).await;
+        hosts.for_each(|host| cluster.restart(host));
+        cluster.sleep_ms(2000).await;
+        let count = cluster.redirect_counts(&live_code).await[1].clone();
+        let live_status = cluster.follow("n2", &live_code).await.status;
+        (live_status, cluster.follow("n2", &deleted_code).await.status, count)
     })
 }
 
 #[test]
-fn what_was_answered_survives_a_power_loss_of_everything() {
-    let mut kept = 0;
-    let durable = |system: &&System| system.claim_under(&["power-loss"]).is_some_and(|claim| !claim.weakened);
-    for system in shorteners().filter(durable) {
-        let (shown, deleted, count) = after_a_power_loss(system);
-        assert_eq!(shown, 302, "{}", system.name);
+fn acknowledged_writes_survive_a_cluster_wide_power_loss() {
+    let mut checked_systems = 0;
+    let claims_durability = |system: &&System| system.claim_under(&["power-loss"]).is_some_and(|claim| !claim.weakened);
+    for system in shorteners().filter(claims_durability) {
+        let (live_status, deleted_status, count) = state_after_power_loss(system);
+        assert_eq!(live_status, 302, "{}", system.name);
         if system.offers.contains(&Offer::Delete) {
-            assert_eq!(deleted, 404, "{}", system.name);
+            assert_eq!(deleted_status, 404, "{}", system.name);
         }
         if system.offers.contains(&Offer::Count) {
             assert_eq!(count, "Redirects: 1", "{}", system.name);
         }
-        kept += 1;
+        checked_systems += 1;
     }
-    assert!(kept >= 5, "only {kept}");
-    for weakened in ["redis-everysec", "raft-no-fsync"] {
-        let system = Registry::builtin().system(weakened).expect("it is registered");
-        assert_eq!(after_a_power_loss(system).0, 404, "{weakened} keeps unsynced data");
+    assert!(checked_systems >= 5, "only {checked_systems}");
+    for buggy_variant in ["redis-everysec", "raft-no-fsync"] {
+        let system = Registry::builtin().system(buggy_variant).expect("it is registered");
+        assert_eq!(state_after_power_loss(system).0, 404, "{buggy_variant} keeps unsynced data");
     }
 }

@@ -7,36 +7,40 @@ use std::path::{Path, PathBuf};
 /// What each folder or file at the top of `src` names of the others.
 type Imports = BTreeMap<String, BTreeSet<String>>;
 
-fn files(folder: &Path) -> Vec<PathBuf> {
-    let entries = fs::read_dir(folder).expect("the source is here").map(|entry| entry.expect("it can be read").path());
-    entries.flat_map(|path| if path.is_dir() { files(&path) } else { vec![path] }).collect()
+fn list_files_recursively(dir: &Path) -> Vec<PathBuf> {
+    let entries = fs::read_dir(dir).expect("the source is here").map(|entry| entry.expect("it can be read").path());
+    entries.flat_map(|path| if path.is_dir() { list_files_recursively(&path) } else { vec![path] }).collect()
 }
 
 /// The names after `crate::` in the code of a file, without its comments and tests.
-fn named(source: &str) -> BTreeSet<String> {
+fn imported_modules(source: &str) -> BTreeSet<String> {
     let code = source.split("#[cfg(test)]\nmod tests {").next().unwrap_or_default();
     let lines = code.lines().filter(|line| !line.trim_start().starts_with("//"));
-    let after = lines.flat_map(|line| line.split("crate::").skip(1).collect::<Vec<&str>>());
-    let name = |text: &str| text.chars().take_while(|c| c.is_ascii_alphanumeric() || *c == '_').collect::<String>();
-    after.map(name).filter(|name| !name.is_empty()).collect()
+    let import_paths = lines.flat_map(|line| line.split("crate::").skip(1).collect::<Vec<&str>>());
+    let leading_identifier =
+        |text: &str| text.chars().take_while(|c| c.is_ascii_alphanumeric() || *c == '_').collect::<String>();
+    import_paths.map(leading_identifier).filter(|leading_identifier| !leading_identifier.is_empty()).collect()
 }
 
 /// Returns the imports of the crate in `directory`, which is relative to `harness/`.
-fn imports(directory: &str) -> Imports {
-    let source = Path::new(env!("CARGO_MANIFEST_DIR")).join(directory).join("src");
+fn import_graph(directory: &str) -> Imports {
+    let src_dir = Path::new(env!("CARGO_MANIFEST_DIR")).join(directory).join("src");
     let mut imports = Imports::new();
-    for path in files(&source).into_iter().filter(|path| path.extension().is_some_and(|extension| extension == "rs")) {
-        let inside =
-            path.strip_prefix(&source).expect("it is below").to_string_lossy().replace(".rs", "").replace('\\', "/");
-        let is_test = inside.split('/').any(|part| part == "tests");
-        let top = inside.split('/').next().expect("a path has a part").to_owned();
-        if !is_test && !["lib", "main"].contains(&top.as_str()) {
+    for path in list_files_recursively(&src_dir)
+        .into_iter()
+        .filter(|path| path.extension().is_some_and(|extension| extension == "rs"))
+    {
+        let relative_path =
+            path.strip_prefix(&src_dir).expect("it is below").to_string_lossy().replace(".rs", "").replace('\\', "/");
+        let is_test = relative_path.split('/').any(|part| part == "tests");
+        let top_module = relative_path.split('/').next().expect("a path has a part").to_owned();
+        if !is_test && !["lib", "main"].contains(&top_module.as_str()) {
             let text = fs::read_to_string(&path).expect("source is text");
-            imports.entry(top).or_default().extend(named(&text));
+            imports.entry(top_module).or_default().extend(imported_modules(&text));
         }
     }
-    for (top, named) in &mut imports {
-        named.remove(top);
+    for (top_module, imported) in &mut imports {
+        imported.remove(top_module);
     }
     imports
 }
@@ -73,26 +77,26 @@ fn each_crate_depends_only_on_the_layers_below_it() {
 }
 
 #[test]
-fn imports_between_the_folders_go_one_way() {
-    let (facade, core) = (imports("."), imports("core"));
+fn module_imports_have_no_cycles() {
+    let (facade, core) = (import_graph("."), import_graph("core"));
     assert!(facade["cli"].contains("plan") && core["plan"].contains("deployment"), "{facade:?} {core:?}");
-    for mut above in [facade, core, imports("programs"), imports("compare"), imports("testing")] {
-        while !above.is_empty() {
-            let is_below = |named: &BTreeSet<String>| !named.iter().any(|name| above.contains_key(name));
-            let below: Vec<String> =
-                above.iter().filter(|(_, named)| is_below(named)).map(|(top, _)| top.clone()).collect();
-            assert!(!below.is_empty(), "these import one another in a circle: {above:?}");
-            above.retain(|top, _| !below.contains(top));
+    for mut remaining in [facade, core, import_graph("programs"), import_graph("compare"), import_graph("testing")] {
+        while !remaining.is_empty() {
+            let is_leaf = |imported: &BTreeSet<String>| !imported.iter().any(|name| remaining.contains_key(name));
+            let leaves: Vec<String> =
+                remaining.iter().filter(|(_, imported)| is_leaf(imported)).map(|(module, _)| module.clone()).collect();
+            assert!(!leaves.is_empty(), "these import one another in a circle: {remaining:?}");
+            remaining.retain(|module, _| !leaves.contains(module));
         }
     }
 }
 
 #[test]
-fn only_deployments_know_which_kinds_there_are() {
+fn generic_code_does_not_import_the_maelstrom_module() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let allowed = [root.join("src/cli"), root.join("src/compat.rs"), root.join("core/src/cluster")];
     for directory in ["src", "core/src", "report/src", "testing/src", "campaign/src", "compare/src"] {
-        for path in files(&root.join(directory)) {
+        for path in list_files_recursively(&root.join(directory)) {
             let is_exempt = allowed.iter().any(|allowed| path.starts_with(allowed));
             let is_test = path.strip_prefix(root).is_ok_and(|path| path.iter().any(|part| part == "tests"));
             if !is_exempt && !is_test && path.extension().is_some_and(|extension| extension == "rs") {

@@ -19,7 +19,7 @@ mod direct;
 mod explain;
 mod faults;
 mod hostile_capsule;
-mod hostile_folder;
+mod hostile_directory;
 mod http_api;
 mod http_power_loss;
 mod layers;
@@ -43,4 +43,4 @@ mod schema;
 mod shell;
 mod system_docs;
 
-use cases::draw;
+use cases::generate_builtin_case;

@@ -4,10 +4,10 @@
 //! values, and then stops.
 
 use crate::markdown::{Page, handwritten_pages};
-use crate::program::{ended, netsplit};
+use crate::program::{netsplit, run_to_completion};
 
 /// The ways in which the documentation starts netsplit.
-const PROGRAMS: [&[&str]; 4] = [
+const COMMAND_PREFIXES: [&[&str]; 4] = [
     &["netsplit"],
     &["cargo", "run", "--"],
     &["cargo", "run", "--release", "--"],
@@ -15,7 +15,7 @@ const PROGRAMS: [&[&str]; 4] = [
 ];
 
 /// Returns the arguments of each `netsplit` command in a shell script.
-fn commands(script: &str) -> Vec<Vec<String>> {
+fn extract_commands(script: &str) -> Vec<Vec<String>> {
     let is_separator = |word: &String| ["&&", "||", "|", ";", "&"].contains(&word.as_str());
     let is_redirection = |word: &&String| word.trim_start_matches(['1', '2']).starts_with(['<', '>']);
     let is_prefix =
@@ -25,7 +25,7 @@ fn commands(script: &str) -> Vec<Vec<String>> {
         for words in shlex::split(line).unwrap_or_default().split(is_separator) {
             let words = words.iter().skip_while(is_prefix).take_while(|word| !is_redirection(word));
             let words: Vec<&str> = words.map(String::as_str).collect();
-            let arguments = PROGRAMS.iter().find_map(|program| words.strip_prefix(*program));
+            let arguments = COMMAND_PREFIXES.iter().find_map(|program| words.strip_prefix(*program));
             commands.extend(arguments.map(|arguments| arguments.iter().map(|&word| word.to_owned()).collect()));
         }
     }
@@ -37,7 +37,7 @@ fn parse_error(arguments: &[String]) -> Option<String> {
     let directory = tempfile::tempdir().expect("a temporary directory can be created");
     let options = arguments.iter().take_while(|word| *word != "--");
     let help = arguments.first().is_none_or(|command| command != "help").then_some("--help");
-    let output = ended(netsplit().args(options).args(help).current_dir(&directory));
+    let output = run_to_completion(netsplit().args(options).args(help).current_dir(&directory));
     // The value of a shell variable is not known here.
     let rejects_variable = arguments.iter().any(|word| word.contains('$') && output.stderr.contains(word));
     (output.code != 0 && !rejects_variable).then_some(output.stderr)
@@ -45,7 +45,7 @@ fn parse_error(arguments: &[String]) -> Option<String> {
 
 #[test]
 fn the_parser_accepts_every_documented_command() {
-    let (mut checked, mut rejected) = (0, Vec::new());
+    let (mut checked_count, mut errors) = (0, Vec::new());
     for path in handwritten_pages() {
         for block in Page::read(&path).blocks {
             let script = match block.language.as_str() {
@@ -53,23 +53,25 @@ fn the_parser_accepts_every_documented_command() {
                 "console" => block.code.split_inclusive('\n').filter(|line| line.starts_with("$ ")).collect(),
                 _ => continue,
             };
-            for arguments in commands(&script) {
-                checked += 1;
-                rejected
+            for arguments in extract_commands(&script) {
+                checked_count += 1;
+                errors
                     .extend(parse_error(&arguments).map(|error| format!("{}:{}: {error}", path.display(), block.line)));
             }
         }
     }
-    assert!(rejected.is_empty(), "the parser rejects these commands:\n{}", rejected.concat());
-    assert!(checked > 50, "found only {checked} commands");
+    assert!(errors.is_empty(), "the parser rejects these commands:\n{}", errors.concat());
+    assert!(checked_count > 50, "found only {checked_count} commands");
 }
 
 #[test]
 fn commands_are_found_and_mistakes_are_rejected() {
     let script =
         "A=1 netsplit plan > a.toml && netsplit run \\\n  --seed 3 # comment\ncargo run -- list | head\nls netsplit\n";
-    assert_eq!(commands(script), [&["plan"][..], &["run", "--seed", "3"], &["list"]]);
-    let rejected = |line: &str| parse_error(&commands(line)[0]).is_some();
-    assert!(!rejected("netsplit run --seed 0..3") && !rejected("netsplit run --seed $SEED"));
-    assert!(rejected("netsplit rnu") && rejected("netsplit run --sed 3") && rejected("netsplit run --seed three"));
+    assert_eq!(extract_commands(script), [&["plan"][..], &["run", "--seed", "3"], &["list"]]);
+    let is_rejected = |line: &str| parse_error(&extract_commands(line)[0]).is_some();
+    assert!(!is_rejected("netsplit run --seed 0..3") && !is_rejected("netsplit run --seed $SEED"));
+    assert!(
+        is_rejected("netsplit rnu") && is_rejected("netsplit run --sed 3") && is_rejected("netsplit run --seed three")
+    );
 }

@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
-use crate::markdown::{Page, handwritten_pages, is_markdown, manual_directory, manual_pages, repository, source_files};
+use crate::markdown::{Page, handwritten_pages, is_markdown, manual_directory, manual_pages, repo_root, source_files};
 
 /// Returns the targets of the inline links, reference definitions and HTML links in `prose`.
-fn links(prose: &str) -> Vec<String> {
+fn link_targets(prose: &str) -> Vec<String> {
     let text: String =
         prose.split("\n\n").flat_map(|paragraph| paragraph.split('`').step_by(2).chain(["\n"])).collect();
     let inline = text.split("](").skip(1).filter_map(|rest| rest.split([')', ' ']).next());
@@ -19,8 +19,9 @@ fn links(prose: &str) -> Vec<String> {
 
 /// Returns the anchors that GitHub generates for the headings in `prose`, and the explicit HTML anchors.
 fn anchors(prose: &str) -> BTreeSet<String> {
-    let explicit = ["<a id=\"", "<a name=\""].into_iter().flat_map(|tag| prose.split(tag).skip(1));
-    let mut anchors: BTreeSet<String> = explicit.filter_map(|rest| rest.split('"').next()).map(str::to_owned).collect();
+    let explicit_anchors = ["<a id=\"", "<a name=\""].into_iter().flat_map(|tag| prose.split(tag).skip(1));
+    let mut anchors: BTreeSet<String> =
+        explicit_anchors.filter_map(|rest| rest.split('"').next()).map(str::to_owned).collect();
     for heading in prose.lines().filter_map(|line| line.strip_prefix('#')?.trim_start_matches('#').strip_prefix(' ')) {
         let mut parts = heading.split("](");
         let mut text = parts.next().unwrap_or_default().to_owned();
@@ -37,7 +38,7 @@ fn anchors(prose: &str) -> BTreeSet<String> {
 }
 
 /// Returns whether the file exists and, if it is a Markdown file, has the anchor. The anchor may be empty.
-fn exists(file: &Path, anchor: &str) -> bool {
+fn target_exists(file: &Path, anchor: &str) -> bool {
     file.exists() && (anchor.is_empty() || !is_markdown(file) || anchors(&Page::read(file).prose).contains(anchor))
 }
 
@@ -50,52 +51,55 @@ fn manual_references(text: &str) -> Vec<(&str, &str)> {
     references.filter(|(page, _)| is_markdown(Path::new(page)) && *page == page.to_lowercase()).collect()
 }
 
-fn relative(path: &Path) -> String {
-    path.strip_prefix(repository()).unwrap_or(path).display().to_string()
+fn relative_path(path: &Path) -> String {
+    path.strip_prefix(repo_root()).unwrap_or(path).display().to_string()
 }
 
 #[test]
 fn every_relative_link_and_anchor_exists() {
-    let (mut checked, mut broken) = (0, Vec::new());
+    let (mut checked_count, mut broken_links) = (0, Vec::new());
     for page in handwritten_pages() {
-        for link in links(&Page::read(&page).prose).iter().filter(|link| !link.contains(':')) {
+        for link in link_targets(&Page::read(&page).prose).iter().filter(|link| !link.contains(':')) {
             let (file, anchor) = link.split_once('#').unwrap_or((link, ""));
             let file = if file.is_empty() { page.clone() } else { page.with_file_name(file) };
-            checked += 1;
-            if !exists(&file, anchor) {
-                broken.push(format!("{}: {link}", relative(&page)));
+            checked_count += 1;
+            if !target_exists(&file, anchor) {
+                broken_links.push(format!("{}: {link}", relative_path(&page)));
             }
         }
     }
-    assert!(broken.is_empty(), "broken links:\n{}", broken.join("\n"));
-    assert!(checked > 100, "found only {checked} links");
+    assert!(broken_links.is_empty(), "broken links:\n{}", broken_links.join("\n"));
+    assert!(checked_count > 100, "found only {checked_count} links");
 }
 
 #[test]
 fn the_index_links_to_every_page() {
-    let links = links(&Page::read(&manual_directory().join("index.md")).prose);
-    let mut missing = manual_pages();
-    missing.retain(|page| page != "index.md" && links.iter().all(|link| link.split('#').next() != Some(page)));
-    assert!(missing.is_empty(), "index.md does not link to {missing:?}");
+    let links = link_targets(&Page::read(&manual_directory().join("index.md")).prose);
+    let mut unlinked_pages = manual_pages();
+    unlinked_pages.retain(|page| page != "index.md" && links.iter().all(|link| link.split('#').next() != Some(page)));
+    assert!(unlinked_pages.is_empty(), "index.md does not link to {unlinked_pages:?}");
 }
 
 #[test]
 fn every_page_that_a_source_file_mentions_exists() {
-    let mut broken = Vec::new();
+    let mut broken_references = Vec::new();
     for file in source_files() {
         let Ok(text) = fs::read_to_string(&file) else { continue };
         let references = manual_references(&text).into_iter();
-        let missing = references.filter(|(page, anchor)| !exists(&manual_directory().join(page), anchor));
-        broken.extend(missing.map(|(page, anchor)| format!("{}: {page} {anchor}", relative(&file))));
+        let missing = references.filter(|(page, anchor)| !target_exists(&manual_directory().join(page), anchor));
+        broken_references.extend(missing.map(|(page, anchor)| format!("{}: {page} {anchor}", relative_path(&file))));
     }
-    assert!(broken.is_empty(), "references to missing pages or anchors:\n{}", broken.join("\n"));
+    assert!(broken_references.is_empty(), "references to missing pages or anchors:\n{}", broken_references.join("\n"));
 }
 
 #[test]
 fn links_anchors_and_references_are_recognized() {
-    assert_eq!(links("[`a`](a.md#b), `[c](code)`, <img src=\"d.svg\">\n\n[e]: e.md\n"), ["a.md#b", "e.md", "d.svg"]);
-    let found = anchors("# A `b_c`, [d](e.md)\n## Usage\n### Usage\n#hashtag\n");
-    assert_eq!(Vec::from_iter(found), ["a-b_c-d", "usage", "usage-1"]);
+    assert_eq!(
+        link_targets("[`a`](a.md#b), `[c](code)`, <img src=\"d.svg\">\n\n[e]: e.md\n"),
+        ["a.md#b", "e.md", "d.svg"]
+    );
+    let actual = anchors("# A `b_c`, [d](e.md)\n## Usage\n### Usage\n#hashtag\n");
+    assert_eq!(Vec::from_iter(actual), ["a-b_c-d", "usage", "usage-1"]);
     let text = "See harness/docs/config.md#port. Not docs/NAME.md or https://example.com/docs/other.md.";
     assert_eq!(manual_references(text), [("config.md", "port")]);
 }

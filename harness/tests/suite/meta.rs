@@ -1,27 +1,27 @@
 //! `netsplit check-determinism`: two processes agree on a plan, unless something in it is no function of the plan.
 
-use crate::program::{ended_with, netsplit};
+use crate::program::{netsplit, run_expecting_exit};
 
 /// What is said by a run of a system that must end with `code`.
-fn meta(system: &str, seeds: &str, code: i32) -> String {
+fn check_determinism(system: &str, seeds: &str, code: i32) -> String {
     let arguments = ["meta", "--system", system, "--time-limit", "5s", "--seed", seeds];
-    ended_with(code, netsplit().args(arguments)).said()
+    run_expecting_exit(code, netsplit().args(arguments)).combined_output()
 }
 
 #[test]
 fn two_processes_agree_on_every_event_and_message() {
-    let said = meta("redis", "0..3", 0);
-    assert_eq!(said.matches("deterministic: both runs produced the same").count(), 3, "{said}");
+    let output = check_determinism("redis", "0..3", 0);
+    assert_eq!(output.matches("deterministic: both runs produced the same").count(), 3, "{output}");
 }
 
 #[test]
-fn a_system_that_reads_the_real_clock_is_found_with_the_first_event_that_differs() {
-    let said = meta("planted-real-clock", "0..3", 70);
-    assert!(said.contains("two runs first differ at line"), "{said}");
-    assert!(said.contains("first run   ") && said.contains("second run  "), "{said}");
+fn reports_the_first_differing_event_when_a_system_reads_the_real_clock() {
+    let output = check_determinism("planted-real-clock", "0..3", 70);
+    assert!(output.contains("two runs first differ at line"), "{output}");
+    assert!(output.contains("first run   ") && output.contains("second run  "), "{output}");
 }
 
 #[test]
-fn planted_leaks_are_in_no_list() {
-    assert!(!ended_with(0, netsplit().args(["list", "systems"])).stdout.contains("planted-real-clock"));
+fn list_hides_deliberately_nondeterministic_systems() {
+    assert!(!run_expecting_exit(0, netsplit().args(["list", "systems"])).stdout.contains("planted-real-clock"));
 }

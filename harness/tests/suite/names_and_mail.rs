@@ -2,17 +2,17 @@
 
 use std::time::Duration;
 
-use netsplit::judge::{Overall, judge};
+use netsplit::judge::{Overall, check_run};
 use netsplit::plan::Config;
 use netsplit::plan::case::Case;
 use netsplit::simulate;
-use netsplit_checker::mailbox::{Mailbox, Seen};
+use netsplit_checker::mailbox::{DeliveryStats, Mailbox};
 use netsplit_checker::single_holder::SingleHolder;
 use netsplit_checker::{Checker, History, Verdict};
 
-use crate::draw;
+use crate::generate_builtin_case;
 
-fn case(system: &str, workload: &str, nemesis: &str, seed: u64) -> Case {
+fn generate_case(system: &str, workload: &str, nemesis: &str, seed: u64) -> Case {
     let config = Config {
         system: system.into(),
         workload: workload.into(),
@@ -20,54 +20,54 @@ fn case(system: &str, workload: &str, nemesis: &str, seed: u64) -> Case {
         time_limit: Duration::from_secs(15),
         ..Config::default()
     };
-    draw(seed, &config)
+    generate_builtin_case(seed, &config)
 }
 
 /// The history of a run that keeps what its system claims.
-fn history(system: &str, workload: &str, nemesis: &str, seed: u64) -> History {
-    let case = case(system, workload, nemesis, seed);
+fn run_valid_history(system: &str, workload: &str, nemesis: &str, seed: u64) -> History {
+    let case = generate_case(system, workload, nemesis, seed);
     let recording = simulate::run(&case).expect("nothing real is needed");
-    let results = judge(&case, &recording);
+    let results = check_run(&case, &recording);
     assert_eq!(results.overall, Overall::Valid, "{system}, {nemesis}, seed {seed}: {:?}", results.evidence().next());
     recording.history
 }
 
 #[test]
-fn candidates_that_stand_one_after_another_do_not_keep_their_votes_from_each_other_for_ever() {
-    history("leader", "job", "power-loss", 8);
+fn staggered_candidates_do_not_livelock_the_election() {
+    run_valid_history("leader", "job", "power-loss", 8);
 }
 
 #[test]
-fn a_cut_gives_a_name_two_holders_where_names_are_always_there_and_never_where_they_are_agreed_on() {
-    let two = |system: &str| {
-        let verdict = SingleHolder::default().check(&history(system, "names", "partition", 0));
-        matches!(verdict, Verdict::Invalid(all) if all.iter().any(|one| one.anomaly == "two-holders"))
+fn partition_causes_two_holders_in_the_available_registry_but_not_with_raft() {
+    let has_two_holders = |system: &str| {
+        let verdict = SingleHolder::default().check(&run_valid_history(system, "names", "partition", 0));
+        matches!(verdict, Verdict::Invalid(findings) if findings.iter().any(|finding| finding.anomaly == "two-holders"))
     };
-    assert!(two("registry"), "no partition in this run gave a name two holders");
-    assert!(!two("registry-raft"));
+    assert!(has_two_holders("registry"), "no partition in this run gave a name two holders");
+    assert!(!has_two_holders("registry-raft"));
 }
 
-fn seen(nemesis: &str) -> Seen {
-    Mailbox.seen(&history("mailbox", "mail", nemesis, 0)).expect("the history is well formed")
-}
-
-#[test]
-fn mail_of_different_pairs_crosses_when_a_link_is_slow() {
-    let (calm, slow) = (seen("none"), seen("slow"));
-    assert!(slow.crossed > 0, "{slow:?}");
-    assert_eq!((calm.lost, calm.duplicated), (0, 0), "{calm:?}");
+fn delivery_stats(nemesis: &str) -> DeliveryStats {
+    Mailbox.delivery_stats(&run_valid_history("mailbox", "mail", nemesis, 0)).expect("the history is well formed")
 }
 
 #[test]
-fn mail_is_lost_when_the_network_loses_messages_and_doubled_when_it_doubles_them() {
-    assert!(seen("loss").lost > 0);
-    assert!(seen("duplication").duplicated > 0);
+fn slow_link_reorders_mail_between_different_pairs() {
+    let (baseline_stats, slow_link_stats) = (delivery_stats("none"), delivery_stats("slow"));
+    assert!(slow_link_stats.crossed > 0, "{slow_link_stats:?}");
+    assert_eq!((baseline_stats.lost, baseline_stats.duplicated), (0, 0), "{baseline_stats:?}");
 }
 
 #[test]
-fn mail_of_one_pair_keeps_its_order_unless_the_network_lets_messages_overtake() {
-    let case = case("mailbox", "mail", "reordering", 2);
-    assert!(case.is_beyond(), "order is not claimed under reordering");
-    let results = judge(&case, &simulate::run(&case).expect("nothing real is needed"));
+fn message_loss_loses_mail_and_duplication_duplicates_it() {
+    assert!(delivery_stats("loss").lost > 0);
+    assert!(delivery_stats("duplication").duplicated > 0);
+}
+
+#[test]
+fn network_reordering_breaks_per_pair_mail_order() {
+    let case = generate_case("mailbox", "mail", "reordering", 2);
+    assert!(case.has_unclaimed_faults(), "order is not claimed under reordering");
+    let results = check_run(&case, &simulate::run(&case).expect("nothing real is needed"));
     assert!(results.evidence().any(|(_, evidence)| evidence.anomaly == "reordered"), "{:?}", results.verdicts);
 }

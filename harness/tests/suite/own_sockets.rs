@@ -25,8 +25,8 @@ async fn serve() -> Result<(), NodeError> {
                 if number != 0 {
                     numbers.borrow_mut().insert(key, number);
                 }
-                let present = numbers.borrow().get(&key).copied().unwrap_or_default();
-                if stream.write_i64(present).await.is_err() {
+                let current_number = numbers.borrow().get(&key).copied().unwrap_or_default();
+                if stream.write_i64(current_number).await.is_err() {
                     break;
                 }
             }
@@ -34,23 +34,24 @@ async fn serve() -> Result<(), NodeError> {
     }
 }
 
-async fn ask(node: &str, key: i64, number: i64) -> io::Result<i64> {
+async fn send_request(node: &str, key: i64, number: i64) -> io::Result<i64> {
     let mut stream = TcpStream::connect((node, PORT)).await?;
     stream.write_i64(key).await?;
     stream.write_i64(number).await?;
     stream.read_i64().await
 }
 
-struct Asker(Duration);
+struct RegisterClient(Duration);
 
-impl Client for Asker {
+impl Client for RegisterClient {
     fn invoke<'a>(&'a mut self, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
         Box::pin(async move {
             let key = op.key().trim_start_matches('k').parse().expect("keys are k0, k1, …");
-            let answer = tokio::time::timeout(self.0, ask(node, key, op.number(0).unwrap_or_default())).await;
-            let answer = answer.map_err(|_| CallError::Lost("no answer in time".into()))?;
-            let number = answer.map_err(|error| CallError::Lost(error.to_string()))?;
-            Ok(shown(Some(number).filter(|number| *number != 0)))
+            let response =
+                tokio::time::timeout(self.0, send_request(node, key, op.number(0).unwrap_or_default())).await;
+            let response = response.map_err(|_| CallError::Lost("no answer in time".into()))?;
+            let number = response.map_err(|error| CallError::Lost(error.to_string()))?;
+            Ok(to_history_value(Some(number).filter(|number| *number != 0)))
         })
     }
 }
@@ -60,12 +61,12 @@ const STORE: System = System {
     claims: &[Claim { level: Level::Linearizable, under: &["none", "partition"], weakened: false }],
     ..System::new("alone", |_| Box::pin(serve()))
 };
-const WORKLOAD: Workload = read_write(|_, deadline| Box::new(Asker(deadline)));
+const WORKLOAD: Workload = read_write(|_, deadline| Box::new(RegisterClient(deadline)));
 
 #[test]
-fn a_lone_server_that_keeps_its_promise_under_cuts_is_valid_and_not_vacuous() {
+fn correct_single_server_under_partitions_is_valid_and_not_vacuous() {
     let exploration = netsplit::test(&STORE).workload(&WORKLOAD).nodes(1).nemesis("partition").seeds(0..3);
-    let explored = exploration.time_limit(Duration::from_secs(10)).explore();
-    assert_eq!((explored.valid, explored.empty), (3, None));
-    assert!(explored.found.is_none(), "{}", explored.found.expect("there is one"));
+    let result = exploration.time_limit(Duration::from_secs(10)).explore();
+    assert_eq!((result.valid, result.empty), (3, None));
+    assert!(result.found.is_none(), "{}", result.found.expect("there is one"));
 }

@@ -4,22 +4,22 @@ use std::fs;
 
 use netsplit::capsule::resolve_latest;
 
-use crate::program::{ended_with, netsplit};
+use crate::program::{netsplit, run_expecting_exit};
 
 #[test]
-fn a_panic_of_a_node_is_a_finding_of_its_run_and_the_batch_goes_on() {
-    let folder = tempfile::tempdir().expect("a temporary directory can be created");
+fn node_panic_is_a_finding_and_the_batch_continues() {
+    let dir = tempfile::tempdir().expect("a temporary directory can be created");
     let arguments = ["run", "--system", "planted-panic", "--nemesis", "none", "--time-limit", "4s", "--seed", "0..3"];
-    let stdout = ended_with(1, netsplit().args(arguments).arg("--out").arg(folder.path())).stdout;
+    let stdout = run_expecting_exit(1, netsplit().args(arguments).arg("--out").arg(dir.path())).stdout;
     assert!(stdout.contains("3 runs: 3 invalid") && stdout.contains("an invariant of n2 is broken"), "{stdout}");
     let read = |name: &str| {
-        fs::read_to_string(resolve_latest(&folder.path().join("latest")).join(name)).expect("the run has its files")
+        fs::read_to_string(resolve_latest(&dir.path().join("latest")).join(name)).expect("the run has its files")
     };
     assert!(read("results.json").contains("planted.rs"), "the evidence names the place");
     assert!(
         read("log.txt").contains("stack backtrace") || read("log.txt").contains("planted.rs"),
         "the log has the rest"
     );
-    let stdout = ended_with(1, netsplit().arg("replay").arg(folder.path().join("latest/capsule.json"))).stdout;
+    let stdout = run_expecting_exit(1, netsplit().arg("replay").arg(dir.path().join("latest/capsule.json"))).stdout;
     assert!(stdout.contains("identical to the recorded run"), "{stdout}");
 }

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use crate::program::{ended_with, netsplit};
+use crate::program::{netsplit, run_expecting_exit};
 
 #[cfg(not(all(target_os = "linux", target_arch = "x86_64")))]
 #[test]
@@ -16,7 +16,7 @@ fn commands_that_need_the_engine_name_the_alternatives_once() {
         &["maelstrom", "test", "-w", "echo", "--bin", "node.py"],
         &["matrix", "--servers"],
     ] {
-        let errors = ended_with(70, netsplit().args(arguments).current_dir(directory.path())).stderr;
+        let errors = run_expecting_exit(70, netsplit().args(arguments).current_dir(directory.path())).stderr;
         assert_eq!(errors.matches("needs native x86-64 Linux").count(), 1, "{errors}");
         assert!(errors.contains("Alternatives: "), "{errors}");
         assert_eq!(errors.contains("--real-time"), cfg!(unix), "{errors}");
@@ -26,14 +26,15 @@ fn commands_that_need_the_engine_name_the_alternatives_once() {
 #[test]
 fn commands_find_the_latest_run_without_a_symbolic_link() {
     let directory = tempfile::tempdir().unwrap();
-    let succeed = |arguments: &[&str]| ended_with(0, netsplit().args(arguments).current_dir(directory.path()));
-    succeed(&["run", "--nemesis", "none", "--time-limit", "1s"]);
+    let assert_succeeds =
+        |arguments: &[&str]| run_expecting_exit(0, netsplit().args(arguments).current_dir(directory.path()));
+    assert_succeeds(&["run", "--nemesis", "none", "--time-limit", "1s"]);
     let latest = directory.path().join("results/runs/latest");
     fs::remove_file(&latest).unwrap();
     fs::write(&latest, "redis-register-none-0").unwrap();
-    succeed(&["replay"]);
-    succeed(&["replay", "latest"]);
-    succeed(&["replay", "results/runs/latest/capsule.json"]);
-    succeed(&["check", "results/runs/latest"]);
-    succeed(&["check", "results/runs"]);
+    assert_succeeds(&["replay"]);
+    assert_succeeds(&["replay", "latest"]);
+    assert_succeeds(&["replay", "results/runs/latest/capsule.json"]);
+    assert_succeeds(&["check", "results/runs/latest"]);
+    assert_succeeds(&["check", "results/runs"]);
 }

@@ -3,53 +3,59 @@
 use std::fs;
 use std::path::Path;
 
-use crate::program::{ended_with, netsplit};
+use crate::program::{netsplit, run_expecting_exit};
 
-fn printed(arguments: &[&str]) -> String {
-    ended_with(0, netsplit().args(arguments)).stdout
+fn run_for_stdout(arguments: &[&str]) -> String {
+    run_expecting_exit(0, netsplit().args(arguments)).stdout
 }
 
 /// The field of the plan in a JSON file, or in a capsule's.
-fn field(json: &str, pointer: &str) -> serde_json::Value {
+fn json_field(json: &str, pointer: &str) -> serde_json::Value {
     let json: serde_json::Value = serde_json::from_str(json).expect("it is JSON");
     json.pointer(pointer).expect("the plan has it").clone()
 }
 
 #[test]
-fn a_printed_plan_run_as_a_schedule_is_the_same_run() {
-    let folder = tempfile::tempdir().expect("a temporary directory can be created");
-    let file = folder.path().join("faults.toml");
-    let same = ["--workload", "register", "--seed", "3", "--time-limit", "10s"];
-    let drawn = [&["--nemesis", "partition,crash,power-loss,uneven-disks"], &same[..]].concat();
-    fs::write(&file, printed(&[&["plan"], &drawn[..]].concat())).expect("the directory is writable");
-    let plan = printed(&[&["plan", "--json"], &drawn[..]].concat());
+fn running_a_printed_plan_as_a_schedule_reproduces_the_run() {
+    let dir = tempfile::tempdir().expect("a temporary directory can be created");
+    let file = dir.path().join("faults.toml");
+    let common_args = ["--workload", "register", "--seed", "3", "--time-limit", "10s"];
+    let nemesis_args = [&["--nemesis", "partition,crash,power-loss,uneven-disks"], &common_args[..]].concat();
+    fs::write(&file, run_for_stdout(&[&["plan"], &nemesis_args[..]].concat())).expect("the directory is writable");
+    let plan = run_for_stdout(&[&["plan", "--json"], &nemesis_args[..]].concat());
     let path = |path: &Path| path.to_str().expect("the path is text").to_owned();
-    let (out, file) = (path(folder.path()), path(&file));
-    ended_with(0, netsplit().args(["run", "--schedule", &file, "--out", &out]).args(same));
-    ended_with(0, netsplit().args(["run", "--out", &out]).args(drawn));
-    let capsule = |nemesis: &str| {
-        let run = folder.path().join(format!("redis-register-{nemesis}-3"));
-        fs::read_to_string(run.join("capsule.json")).expect("it was written")
+    let (out, file) = (path(dir.path()), path(&file));
+    run_expecting_exit(0, netsplit().args(["run", "--schedule", &file, "--out", &out]).args(common_args));
+    run_expecting_exit(0, netsplit().args(["run", "--out", &out]).args(nemesis_args));
+    let read_capsule = |nemesis: &str| {
+        let run_dir = dir.path().join(format!("redis-register-{nemesis}-3"));
+        fs::read_to_string(run_dir.join("capsule.json")).expect("it was written")
     };
-    let by_hand = capsule("schedule");
+    let schedule_capsule = read_capsule("schedule");
     for part in ["schedule", "scripts", "syncs_ms"] {
-        assert_eq!(field(&plan, &format!("/{part}")), field(&by_hand, &format!("/plan/{part}")));
+        assert_eq!(json_field(&plan, &format!("/{part}")), json_field(&schedule_capsule, &format!("/plan/{part}")));
     }
-    assert_eq!(field(&by_hand, "/digest"), field(&capsule("partition-crash-power-loss-uneven-disks"), "/digest"));
+    assert_eq!(
+        json_field(&schedule_capsule, "/digest"),
+        json_field(&read_capsule("partition-crash-power-loss-uneven-disks"), "/digest")
+    );
 }
 
 #[test]
-fn a_schedule_that_names_an_unknown_host_is_refused_with_file_line_and_the_list() {
-    let folder = tempfile::tempdir().expect("a temporary directory can be created");
-    let file = folder.path().join("faults.toml");
+fn unknown_host_error_shows_the_file_line_and_valid_hosts() {
+    let dir = tempfile::tempdir().expect("a temporary directory can be created");
+    let file = dir.path().join("faults.toml");
     fs::write(&file, "[[fault]]\nat = \"1s\"\nfor = \"1s\"\ncrash = \"n7\"\n").expect("the directory is writable");
-    let said = ended_with(64, netsplit().args(["run", "--schedule"]).arg(&file)).stderr;
-    assert!(said.contains("faults.toml: line 4: unknown host `n7`; valid hosts: n1, n2, n3, n4, n5, redis"), "{said}");
+    let stderr = run_expecting_exit(64, netsplit().args(["run", "--schedule"]).arg(&file)).stderr;
+    assert!(
+        stderr.contains("faults.toml: line 4: unknown host `n7`; valid hosts: n1, n2, n3, n4, n5, redis"),
+        "{stderr}"
+    );
 }
 
 #[cfg(unix)]
 #[test]
-fn a_schedule_without_end_is_refused() {
-    let said = ended_with(64, netsplit().args(["run", "--schedule", "/dev/zero"])).stderr;
-    assert!(said.contains("/dev/zero: it is longer than"), "{said}");
+fn rejects_an_infinite_schedule_file() {
+    let stderr = run_expecting_exit(64, netsplit().args(["run", "--schedule", "/dev/zero"])).stderr;
+    assert!(stderr.contains("/dev/zero: it is longer than"), "{stderr}");
 }

@@ -17,23 +17,23 @@ fn find_row<'a>(page: &'a str, name: &str) -> Option<&'a str> {
 #[test]
 fn the_manual_lists_and_counts_every_simulated_system() {
     let registry = Registry::builtin();
-    let (mut correct, mut buggy) = (BTreeSet::new(), BTreeSet::new());
-    for system in registry.systems().iter().chain(registry.weakened()) {
+    let (mut correct_systems, mut buggy_systems) = (BTreeSet::new(), BTreeSet::new());
+    for system in registry.systems().iter().chain(registry.buggy_variants()) {
         let (names, page, file) = if system.claims.iter().any(|claim| claim.weakened) {
-            (&mut buggy, VARIANTS_PAGE, "buggy-variants.md")
+            (&mut buggy_systems, VARIANTS_PAGE, "buggy-variants.md")
         } else {
-            (&mut correct, SYSTEMS_PAGE, "systems.md")
+            (&mut correct_systems, SYSTEMS_PAGE, "systems.md")
         };
         assert!(find_row(page, system.name).is_some(), "add a row for `{}` to docs/{file}", system.name);
         names.insert(system.name);
     }
-    for (page, count) in [
-        (SYSTEMS_PAGE, format!("{} small distributed systems", correct.len() + buggy.len())),
-        (SYSTEMS_PAGE, format!("{} correct implementations", correct.len())),
-        (SYSTEMS_PAGE, format!("{} are [buggy variants]", buggy.len())),
-        (VARIANTS_PAGE, format!("The {} variants", buggy.len())),
+    for (page, count_phrase) in [
+        (SYSTEMS_PAGE, format!("{} small distributed systems", correct_systems.len() + buggy_systems.len())),
+        (SYSTEMS_PAGE, format!("{} correct implementations", correct_systems.len())),
+        (SYSTEMS_PAGE, format!("{} are [buggy variants]", buggy_systems.len())),
+        (VARIANTS_PAGE, format!("The {} variants", buggy_systems.len())),
     ] {
-        assert!(page.replace('\n', " ").contains(&count), "the manual should say \"{count}\"");
+        assert!(page.replace('\n', " ").contains(&count_phrase), "the manual should say \"{count_phrase}\"");
     }
 }
 

@@ -5,6 +5,6 @@ use netsplit::plan::case::Case;
 use netsplit::registry::Registry;
 
 /// The case of `seed`, with names that netsplit brings.
-pub(crate) fn draw(seed: u64, config: &Config) -> Case {
-    Case::draw(seed, config, &Registry::builtin()).expect("the names are known")
+pub(crate) fn generate_builtin_case(seed: u64, config: &Config) -> Case {
+    Case::generate(seed, config, &Registry::builtin()).expect("the names are known")
 }

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// Paths that are not written by hand, relative to the repository. In `results/`, only [`HANDWRITTEN_RESULTS`] are.
-const GENERATED: [&str; 2] = [".git", "results"];
+const GENERATED_PATHS: [&str; 2] = [".git", "results"];
 
 const HANDWRITTEN_RESULTS: [&str; 2] = ["results/README.md", "results/analyses"];
 
@@ -32,44 +32,44 @@ impl Page {
 
     pub(crate) fn parse(text: &str) -> Page {
         let mut page = Page { prose: String::new(), blocks: Vec::new() };
-        let (mut lines, mut previous) = (text.lines().zip(1..), "");
+        let (mut lines, mut previous_line) = (text.lines().zip(1..), "");
         while let Some((text, line)) = lines.next() {
             if let Some(language) = text.trim_start().strip_prefix("```") {
                 let indent = &text[..text.len() - text.trim_start().len()];
                 let body = lines.by_ref().map(|(text, _)| text).take_while(|text| text.trim() != "```");
                 let code = body.flat_map(|text| [text.strip_prefix(indent).unwrap_or(text), "\n"]).collect();
-                let comment = previous.trim().strip_prefix("<!--").and_then(|rest| rest.strip_suffix("-->"));
+                let comment = previous_line.trim().strip_prefix("<!--").and_then(|rest| rest.strip_suffix("-->"));
                 let directive = comment.unwrap_or_default().trim().to_owned();
                 page.blocks.push(CodeBlock { language: language.trim().to_owned(), code, line, directive });
             } else {
                 page.prose.extend([text, "\n"]);
             }
-            previous = text;
+            previous_line = text;
         }
         page
     }
 }
 
-pub(crate) fn repository() -> &'static Path {
+pub(crate) fn repo_root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("the package is inside the repository")
 }
 
 pub(crate) fn manual_directory() -> PathBuf {
-    repository().join("harness/docs")
+    repo_root().join("harness/docs")
 }
 
 /// Returns every file in the repository except build output and generated results.
 pub(crate) fn source_files() -> Vec<PathBuf> {
-    let mut pending = entries(repository());
-    pending.retain(|path| GENERATED.iter().all(|generated| !path.ends_with(generated)));
-    pending.extend(HANDWRITTEN_RESULTS.map(|path| repository().join(path)));
+    let mut pending = list_dir(repo_root());
+    pending.retain(|path| GENERATED_PATHS.iter().all(|generated| !path.ends_with(generated)));
+    pending.extend(HANDWRITTEN_RESULTS.map(|path| repo_root().join(path)));
     let mut files = Vec::new();
     while let Some(path) = pending.pop() {
         let is_output = ["target", "_build", "results"].iter().any(|name| path.ends_with(name));
         if path.is_file() {
             files.push(path);
         } else if !is_output && !path.is_symlink() && !path.join("CACHEDIR.TAG").exists() {
-            pending.extend(entries(&path));
+            pending.extend(list_dir(&path));
         }
     }
     files.sort();
@@ -83,7 +83,7 @@ pub(crate) fn handwritten_pages() -> Vec<PathBuf> {
 
 /// Returns the file names of the manual's pages.
 pub(crate) fn manual_pages() -> Vec<String> {
-    let pages = entries(&manual_directory()).into_iter().filter(|path| is_markdown(path));
+    let pages = list_dir(&manual_directory()).into_iter().filter(|path| is_markdown(path));
     pages.map(|path| path.file_name().unwrap_or_default().to_string_lossy().into_owned()).collect()
 }
 
@@ -91,7 +91,7 @@ pub(crate) fn is_markdown(path: &Path) -> bool {
     path.extension().is_some_and(|extension| extension == "md")
 }
 
-fn entries(directory: &Path) -> Vec<PathBuf> {
+fn list_dir(directory: &Path) -> Vec<PathBuf> {
     let entries =
         fs::read_dir(directory).unwrap_or_else(|error| panic!("cannot list {}: {error}", directory.display()));
     entries.map(|entry| entry.expect("the directory is readable").path()).collect()

@@ -4,45 +4,53 @@
 use serde_json::Value;
 
 /// What is wrong, with its place; empty if nothing is.
-pub(crate) fn flaws(value: &Value, schema: &Value) -> Vec<String> {
-    let mut flaws = Vec::new();
-    check(value, schema, schema, "", &mut flaws);
-    flaws
+pub(crate) fn validation_errors(value: &Value, schema: &Value) -> Vec<String> {
+    let mut errors = Vec::new();
+    validate(value, schema, schema, "", &mut errors);
+    errors
 }
 
-fn check(value: &Value, rule: &Value, root: &Value, at: &str, flaws: &mut Vec<String>) {
-    for (keyword, wanted) in rule.as_object().expect("a schema is an object") {
-        let good = match keyword.as_str() {
+fn validate(value: &Value, subschema: &Value, root_schema: &Value, value_path: &str, errors: &mut Vec<String>) {
+    for (keyword, constraint) in subschema.as_object().expect("a schema is an object") {
+        let is_valid = match keyword.as_str() {
             "$schema" | "$id" | "$defs" | "title" | "description" | "default" | "deprecated" => true,
             "additionalProperties" => {
                 // `false` is checked together with `properties`.
-                let others = value.as_object().into_iter().flatten().filter(|_| wanted.is_object());
-                for (name, own) in others.filter(|(name, _)| rule["properties"].get(name).is_none()) {
-                    check(own, wanted, root, &format!("{at}/{name}"), flaws);
+                let additional_properties = value.as_object().into_iter().flatten().filter(|_| constraint.is_object());
+                for (name, nested) in
+                    additional_properties.filter(|(name, _)| subschema["properties"].get(name).is_none())
+                {
+                    validate(nested, constraint, root_schema, &format!("{value_path}/{name}"), errors);
                 }
                 true
             }
             "$ref" => {
-                let name = wanted.as_str().and_then(|path| path.strip_prefix("#")).expect("the reference is local");
-                check(value, root.pointer(name).expect("the reference is defined"), root, at, flaws);
+                let name = constraint.as_str().and_then(|path| path.strip_prefix("#")).expect("the reference is local");
+                validate(
+                    value,
+                    root_schema.pointer(name).expect("the reference is defined"),
+                    root_schema,
+                    value_path,
+                    errors,
+                );
                 true
             }
-            "type" => is_of(value, wanted.as_str().expect("one type")),
-            "const" => value == wanted,
-            "enum" => wanted.as_array().expect("a list").contains(value),
-            "minimum" => value.as_f64().is_none_or(|number| Some(number) >= wanted.as_f64()),
-            "maximum" => value.as_f64().is_none_or(|number| Some(number) <= wanted.as_f64()),
-            "minItems" => value.as_array().is_none_or(|items| Some(items.len() as u64) >= wanted.as_u64()),
-            "maxItems" => value.as_array().is_none_or(|items| Some(items.len() as u64) <= wanted.as_u64()),
+            "type" => has_type(value, constraint.as_str().expect("one type")),
+            "const" => value == constraint,
+            "enum" => constraint.as_array().expect("a list").contains(value),
+            "minimum" => value.as_f64().is_none_or(|number| Some(number) >= constraint.as_f64()),
+            "maximum" => value.as_f64().is_none_or(|number| Some(number) <= constraint.as_f64()),
+            "minItems" => value.as_array().is_none_or(|items| Some(items.len() as u64) >= constraint.as_u64()),
+            "maxItems" => value.as_array().is_none_or(|items| Some(items.len() as u64) <= constraint.as_u64()),
             "uniqueItems" => value
                 .as_array()
-                .is_none_or(|items| items.iter().enumerate().all(|(place, item)| !items[..place].contains(item))),
-            "anyOf" => wanted.as_array().expect("a list").iter().any(|one| {
-                let mut own = Vec::new();
-                check(value, one, root, at, &mut own);
-                own.is_empty()
+                .is_none_or(|items| items.iter().enumerate().all(|(index, item)| !items[..index].contains(item))),
+            "anyOf" => constraint.as_array().expect("a list").iter().any(|alternative| {
+                let mut nested = Vec::new();
+                validate(value, alternative, root_schema, value_path, &mut nested);
+                nested.is_empty()
             }),
-            "required" => wanted
+            "required" => constraint
                 .as_array()
                 .expect("a list")
                 .iter()
@@ -50,11 +58,13 @@ fn check(value: &Value, rule: &Value, root: &Value, at: &str, flaws: &mut Vec<St
             // The patterns describe names and durations, which the program itself checks.
             "pattern" => value.as_str().is_some_and(|text| !text.is_empty()),
             "properties" => {
-                for (name, own) in value.as_object().into_iter().flatten() {
-                    match wanted.get(name) {
-                        Some(rule) => check(own, rule, root, &format!("{at}/{name}"), flaws),
-                        None if rule["additionalProperties"] == false => {
-                            flaws.push(format!("{at}/{name} is not in the schema"));
+                for (name, nested) in value.as_object().into_iter().flatten() {
+                    match constraint.get(name) {
+                        Some(subschema) => {
+                            validate(nested, subschema, root_schema, &format!("{value_path}/{name}"), errors)
+                        }
+                        None if subschema["additionalProperties"] == false => {
+                            errors.push(format!("{value_path}/{name} is not in the schema"));
                         }
                         None => {}
                     }
@@ -62,21 +72,21 @@ fn check(value: &Value, rule: &Value, root: &Value, at: &str, flaws: &mut Vec<St
                 true
             }
             "items" => {
-                for (place, item) in value.as_array().into_iter().flatten().enumerate() {
-                    check(item, wanted, root, &format!("{at}/{place}"), flaws);
+                for (index, item) in value.as_array().into_iter().flatten().enumerate() {
+                    validate(item, constraint, root_schema, &format!("{value_path}/{index}"), errors);
                 }
                 true
             }
             other => panic!("this test does not know the keyword `{other}`"),
         };
-        if !good {
-            flaws.push(format!("{at}: {keyword} {wanted}, but the value is {value}"));
+        if !is_valid {
+            errors.push(format!("{value_path}: {keyword} {constraint}, but the value is {value}"));
         }
     }
 }
 
-fn is_of(value: &Value, name: &str) -> bool {
-    match name {
+fn has_type(value: &Value, type_name: &str) -> bool {
+    match type_name {
         "object" => value.is_object(),
         "array" => value.is_array(),
         "string" => value.is_string(),

@@ -4,7 +4,7 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use crate::{DiskTrouble, Fault, MessageFault};
+use crate::{DiskFaultKind, Fault, MessageFault};
 
 /// What one step of a schedule hit.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -27,23 +27,23 @@ impl FaultImpacts {
         self.0.take()
     }
 
-    pub(super) fn aimed(&self, step: u32, now_ms: u64, hosts: Vec<String>) {
+    pub(super) fn record_start(&self, step_id: u32, now_ms: u64, hosts: Vec<String>) {
         let mut impacts = self.0.borrow_mut();
-        let impact = impacts.entry(step).or_default();
+        let impact = impacts.entry(step_id).or_default();
         (impact.begun_ms, impact.hosts) = (Some(now_ms), hosts);
     }
 
-    pub(super) fn of(&self, step: u32) -> FaultImpact {
-        self.0.borrow().get(&step).cloned().unwrap_or_default()
+    pub(super) fn get(&self, step_id: u32) -> FaultImpact {
+        self.0.borrow().get(&step_id).cloned().unwrap_or_default()
     }
 
-    pub(super) fn count(&self, step: u32, what: &'static str, times: u64) {
-        *self.0.borrow_mut().entry(step).or_default().counts.entry(what).or_default() += times;
+    pub(super) fn add_count(&self, step_id: u32, label: &'static str, amount: u64) {
+        *self.0.borrow_mut().entry(step_id).or_default().counts.entry(label).or_default() += amount;
     }
 }
 
 /// What a fault does to single messages; `None` if nothing does.
-pub(super) fn word_of(fault: &Fault) -> Option<&'static str> {
+pub(super) fn message_fault_label(fault: &Fault) -> Option<&'static str> {
     match fault {
         Fault::Weather { mishap: MessageFault::Loss, .. } => Some("messages lost"),
         Fault::Weather { mishap: MessageFault::Duplication, .. } => Some("messages doubled"),
@@ -69,11 +69,11 @@ pub(super) fn word_of(fault: &Fault) -> Option<&'static str> {
     }
 }
 
-pub(super) fn word_of_disk(trouble: DiskTrouble) -> &'static str {
-    match trouble {
-        DiskTrouble::Full => "writes refused",
-        DiskTrouble::SyncFails => "syncs failed",
-        DiskTrouble::SyncLies => "syncs that did nothing",
-        DiskTrouble::Slow(_) => "slow syncs",
+pub(super) fn disk_fault_label(fault: DiskFaultKind) -> &'static str {
+    match fault {
+        DiskFaultKind::Full => "writes refused",
+        DiskFaultKind::SyncFails => "syncs failed",
+        DiskFaultKind::SyncLies => "syncs that did nothing",
+        DiskFaultKind::Slow(_) => "slow syncs",
     }
 }

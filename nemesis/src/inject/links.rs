@@ -17,40 +17,41 @@ pub(super) struct Links {
 
 impl Links {
     pub(super) fn new(latencies: BTreeMap<(String, String), u64>) -> Links {
-        let latencies = latencies.into_iter().map(|((a, b), ms)| (ordered(&a, &b), ms)).collect();
+        let latencies = latencies.into_iter().map(|((a, b), ms)| (link_key(&a, &b), ms)).collect();
         Links { latencies, flows: BTreeMap::new(), delays: BTreeMap::new() }
     }
 
     /// Brings the link of `a` and `b` in line with the state. Says whether a cut ended with that which had lost messages.
-    pub(super) fn settle(&mut self, sim: &Sim<'_>, state: &State, a: &str, b: &str) -> bool {
-        let link = ordered(a, b);
+    pub(super) fn apply_state(&mut self, sim: &Sim<'_>, state: &State, a: &str, b: &str) -> bool {
+        let link = link_key(a, b);
         let flow = state.flow(&link.0, &link.1);
-        let before = self.flows.insert(link.clone(), flow).unwrap_or_default();
-        if before != flow {
+        let previous = self.flows.insert(link.clone(), flow).unwrap_or_default();
+        if previous != flow {
             set_flow(sim, &link.0, &link.1, flow);
         }
         let delay_ms = state.delay_ms(&link.0, &link.1);
         if self.delays.insert(link.clone(), delay_ms).unwrap_or_default() != delay_ms {
-            self.delay(sim, &link, delay_ms);
+            self.set_delay(sim, &link, delay_ms);
         }
-        let drops = |kind: &Option<CutKind>| *kind == Some(CutKind::Drop);
-        before.iter().zip(&flow).any(|(before, now)| drops(before) && !drops(now))
+        let is_dropping = |kind: &Option<CutKind>| *kind == Some(CutKind::Drop);
+        previous.iter().zip(&flow).any(|(previous, current)| is_dropping(previous) && !is_dropping(current))
     }
 
-    /// Whatever is sent between `a` and `b` before [`Links::hear`] never arrives. What is under way already does: a machine
-    /// that dies takes nothing back. A cut would. (A stall that begins later on the same link would let it arrive when it ends.)
+    /// Whatever is sent between `a` and `b` before [`Links::unsilence`] never arrives. What is under way already does:
+    /// a machine that dies takes nothing back. A cut would. (A stall that begins later on the same link would let it
+    /// arrive when it ends.)
     pub(super) fn silence(&self, sim: &Sim<'_>, a: &str, b: &str) {
-        self.delay(sim, &ordered(a, b), NEVER_MS);
+        self.set_delay(sim, &link_key(a, b), NEVER_MS);
     }
 
     /// The end of [`Links::silence`].
-    pub(super) fn hear(&self, sim: &Sim<'_>, a: &str, b: &str) {
-        let link = ordered(a, b);
-        self.delay(sim, &link, self.delays.get(&link).copied().unwrap_or_default());
+    pub(super) fn unsilence(&self, sim: &Sim<'_>, a: &str, b: &str) {
+        let link = link_key(a, b);
+        self.set_delay(sim, &link, self.delays.get(&link).copied().unwrap_or_default());
     }
 
     /// Delays what is sent on a link from now on.
-    fn delay(&self, sim: &Sim<'_>, link: &(String, String), delay_ms: u64) {
+    fn set_delay(&self, sim: &Sim<'_>, link: &(String, String), delay_ms: u64) {
         if let Some(latency_ms) = self.latencies.get(link) {
             sim.set_link_latency(link.0.as_str(), link.1.as_str(), Duration::from_millis(latency_ms + delay_ms));
         }
@@ -64,19 +65,19 @@ const NEVER_MS: u64 = 365 * 24 * 60 * 60 * 1000;
 /// drops, it is lost.
 fn set_flow(sim: &Sim<'_>, a: &str, b: &str, flow: Flow) {
     sim.release(a, b);
-    let [there, back] = flow;
-    if there == Some(CutKind::Stall) || back == Some(CutKind::Stall) {
+    let [forward, backward] = flow;
+    if forward == Some(CutKind::Stall) || backward == Some(CutKind::Stall) {
         sim.hold(a, b);
     }
-    if there == Some(CutKind::Drop) {
+    if forward == Some(CutKind::Drop) {
         sim.partition_oneway(a, b);
     }
-    if back == Some(CutKind::Drop) {
+    if backward == Some(CutKind::Drop) {
         sim.partition_oneway(b, a);
     }
 }
 
-fn ordered(a: &str, b: &str) -> (String, String) {
+fn link_key(a: &str, b: &str) -> (String, String) {
     let (a, b) = if a < b { (a, b) } else { (b, a) };
     (a.to_owned(), b.to_owned())
 }

@@ -28,22 +28,22 @@ pub struct Threads(Rc<Cell<Option<u32>>>, Rc<Cell<u64>>);
 
 impl Threads {
     /// Lets them run in the order of this number, or in the usual one.
-    pub fn order(&self, number: Option<u32>) {
-        self.0.set(number);
+    pub fn set_order(&self, seed: Option<u32>) {
+        self.0.set(seed);
     }
 
     /// The order in which they are to run, if it is not the usual one.
-    pub fn present_order(&self) -> Option<u32> {
+    pub fn current_order(&self) -> Option<u32> {
         self.0.get()
     }
 
     /// Some were held up so many times.
-    pub fn held(&self, times: u64) {
-        self.1.set(self.1.get() + times);
+    pub fn record_stalls(&self, count: u64) {
+        self.1.set(self.1.get() + count);
     }
 
     /// How often they were held up since the last call.
-    pub fn take_held(&self) -> u64 {
+    pub fn take_stalls(&self) -> u64 {
         self.1.take()
     }
 }

@@ -6,30 +6,30 @@ use std::time::Duration;
 use netsplit_runtime::net::conditions::{Conditions, LinkConditions};
 use netsplit_runtime::net::packets::Passage;
 use netsplit_runtime::node::clock::Clock;
-use netsplit_runtime::node::dice::dice;
-use netsplit_runtime::node::disk::Trouble;
+use netsplit_runtime::node::dice::labeled_rng;
+use netsplit_runtime::node::disk::DiskFault;
 use rand::Rng;
 
 use crate::class::FaultClass;
-use crate::{CutKind, Delay, DiskTrouble, Fault, MessageFault, Skew, Step};
+use crate::{CutKind, Delay, DiskFaultKind, Fault, MessageFault, Skew, Step};
 
 /// What a link does with messages, there and back: `None` lets them pass.
 pub(super) type Flow = [Option<CutKind>; 2];
 
 /// The longest latency that an exponential delay can come to, in means.
-const LONGEST_IN_MEANS: u64 = 8;
+const MAX_MEAN_MULTIPLE: u64 = 8;
 
 /// An exponential delay is a whole number of eighths of its mean.
-const EIGHTHS: u64 = 8;
+const STEPS_PER_MEAN: u64 = 8;
 
 /// A fault that is there now.
 #[derive(Clone, Debug)]
-pub(super) struct InForce {
+pub(super) struct ActiveFault {
     pub(super) id: u32,
     pub(super) fault: Fault,
     /// Whom it hits, for a fault that aims at hosts one by one.
     pub(super) hosts: Vec<String>,
-    since: Duration,
+    started_at: Duration,
     /// What a slow link adds now.
     delay_ms: u64,
     /// How many messages such faults had hit on its links before it.
@@ -39,7 +39,7 @@ pub(super) struct InForce {
 /// All faults in force.
 #[derive(Debug, Default)]
 pub(super) struct State {
-    pub(super) faults: BTreeMap<u32, InForce>,
+    pub(super) faults: BTreeMap<u32, ActiveFault>,
     /// Hosts whose process ended by itself.
     pub(super) exited: BTreeSet<String>,
     /// Hosts that never come back.
@@ -48,27 +48,30 @@ pub(super) struct State {
 
 impl State {
     /// The hosts whose process must not run.
-    pub(super) fn down(&self) -> BTreeSet<String> {
-        let stopped = self.faults.values().filter(|fault| fault.fault.stops_processes());
-        stopped.flat_map(|fault| fault.hosts.iter().cloned()).chain(self.exited.union(&self.dead).cloned()).collect()
+    pub(super) fn down_hosts(&self) -> BTreeSet<String> {
+        let stopping_faults = self.faults.values().filter(|fault| fault.fault.stops_processes());
+        stopping_faults
+            .flat_map(|fault| fault.hosts.iter().cloned())
+            .chain(self.exited.union(&self.dead).cloned())
+            .collect()
     }
 
     pub(super) fn is_paused(&self, host: &str) -> bool {
-        self.on(host).any(|fault| fault.fault.class() == FaultClass::Pause)
+        self.faults_on(host).any(|fault| fault.fault.class() == FaultClass::Pause)
     }
 
     /// In which order its threads run, if not in the usual one.
     pub(super) fn thread_order(&self, host: &str) -> Option<u32> {
         let order =
-            |fault: &InForce| if let Fault::Interleave { order, .. } = fault.fault { Some(order) } else { None };
-        self.on(host).filter_map(order).last()
+            |fault: &ActiveFault| if let Fault::Interleave { order, .. } = fault.fault { Some(order) } else { None };
+        self.faults_on(host).filter_map(order).last()
     }
 
     /// A cut that drops outweighs any that stall.
     pub(super) fn flow(&self, a: &str, b: &str) -> Flow {
         [(a, b), (b, a)].map(|(from, to)| {
-            let cuts = self.faults.values().filter(|fault| fault.fault.blocks(&fault.hosts, from, to));
-            cuts.filter_map(|fault| fault.fault.cut_kind()).max_by_key(|kind| *kind == CutKind::Drop)
+            let partitions = self.faults.values().filter(|fault| fault.fault.blocks(&fault.hosts, from, to));
+            partitions.filter_map(|fault| fault.fault.partition_kind()).max_by_key(|kind| *kind == CutKind::Drop)
         })
     }
 
@@ -77,7 +80,7 @@ impl State {
         self.faults
             .values()
             .filter(|fault| fault.hosts.iter().any(|host| host == a || host == b))
-            .map(|it| it.delay_ms)
+            .map(|active_fault| active_fault.delay_ms)
             .sum()
     }
 
@@ -93,39 +96,41 @@ impl State {
 
     /// What all faults together do to messages, each at its highest rate.
     pub(super) fn conditions(&self, from: &str, to: &str) -> Conditions {
-        let touching = self.faults.values().filter(|fault| fault.hosts.iter().any(|host| host == from || host == to));
-        touching.map(|fault| conditions(&fault.fault)).fold(Conditions::default(), Conditions::worse)
+        let link_faults =
+            self.faults.values().filter(|fault| fault.hosts.iter().any(|host| host == from || host == to));
+        link_faults.map(|fault| conditions_for(&fault.fault)).fold(Conditions::default(), Conditions::combine)
     }
 
     /// All troubles of a disk at once.
-    pub(super) fn trouble(&self, host: &str) -> Trouble {
-        let mut all = Trouble::default();
-        for fault in self.on(host) {
+    pub(super) fn disk_faults(&self, host: &str) -> DiskFault {
+        let mut combined = DiskFault::default();
+        for fault in self.faults_on(host) {
             let Fault::Disk { trouble, .. } = fault.fault else { continue };
             match trouble {
-                DiskTrouble::Full => all.full = true,
-                DiskTrouble::SyncFails => all.sync_fails = true,
-                DiskTrouble::SyncLies => all.sync_lies = true,
-                DiskTrouble::Slow(ms) => {
-                    all.sync_delay = all.sync_delay.max(Duration::from_millis(ms));
+                DiskFaultKind::Full => combined.full = true,
+                DiskFaultKind::SyncFails => combined.sync_fails = true,
+                DiskFaultKind::SyncLies => combined.sync_lies = true,
+                DiskFaultKind::Slow(ms) => {
+                    combined.sync_delay = combined.sync_delay.max(Duration::from_millis(ms));
                 }
             }
         }
-        all
+        combined
     }
 
     /// Sets a clock to the sum of its skews, each as far as it has come since it began.
     pub(super) fn set_clock(&self, host: &str, clock: &Clock, now: Duration) {
-        clock.correct();
+        clock.reset_skew();
         let mut drift_ppm = 0;
-        for fault in self.on(host) {
+        for fault in self.faults_on(host) {
             let Fault::Skew { clock: skew, .. } = fault.fault else { continue };
             match skew {
                 Skew::Jump(ms) | Skew::Strobe(ms, _) => clock.jump(ms),
                 Skew::Drift(ppm) => {
                     drift_ppm += ppm;
-                    let since_ms = i64::try_from((now.saturating_sub(fault.since)).as_millis()).unwrap_or(i64::MAX);
-                    clock.jump(since_ms.saturating_mul(ppm) / 1_000_000);
+                    let elapsed_ms =
+                        i64::try_from((now.saturating_sub(fault.started_at)).as_millis()).unwrap_or(i64::MAX);
+                    clock.jump(elapsed_ms.saturating_mul(ppm) / 1_000_000);
                 }
             }
         }
@@ -133,15 +138,15 @@ impl State {
     }
 
     /// The faults that aim at `host`.
-    fn on<'s>(&'s self, host: &'s str) -> impl Iterator<Item = &'s InForce> {
-        self.faults.values().filter(move |fault| fault.hosts.iter().any(|hit| hit == host))
+    fn faults_on<'s>(&'s self, host: &'s str) -> impl Iterator<Item = &'s ActiveFault> {
+        self.faults.values().filter(move |fault| fault.hosts.iter().any(|target| target == host))
     }
 }
 
-impl InForce {
-    pub(super) fn new(step: &Step, hosts: Vec<String>, now: Duration, links: &LinkConditions) -> InForce {
+impl ActiveFault {
+    pub(super) fn new(step: &Step, hosts: Vec<String>, now: Duration, links: &LinkConditions) -> ActiveFault {
         let delay_ms = match step.fault {
-            Fault::Slow { delay, .. } => drawn(delay, step.id, now),
+            Fault::Slow { delay, .. } => sample_delay_ms(delay, step.id, now),
             Fault::Cut { .. }
             | Fault::CutLinks { .. }
             | Fault::Isolate { .. }
@@ -159,32 +164,32 @@ impl InForce {
             | Fault::FlipBit { .. } => 0,
         };
         let mut fault =
-            InForce { id: step.id, fault: step.fault.clone(), hosts, since: now, delay_ms, earlier_hits: 0 };
-        fault.earlier_hits = fault.faults_since(links);
+            ActiveFault { id: step.id, fault: step.fault.clone(), hosts, started_at: now, delay_ms, earlier_hits: 0 };
+        fault.earlier_hits = fault.affected_message_count(links);
         fault
     }
 
     /// The pairs of hosts whose link it touches.
-    pub(super) fn pairs(&self, everyone: &[String]) -> Vec<(String, String)> {
-        let of_hosts = self.fault.class().degrades_links();
+    pub(super) fn affected_links(&self, all_hosts: &[String]) -> Vec<(String, String)> {
+        let affects_all_host_links = self.fault.class().degrades_links();
         let touches = |a: &String, b: &String| {
             self.fault.blocks(&self.hosts, a, b)
                 || self.fault.blocks(&self.hosts, b, a)
-                || (of_hosts && (self.hosts.contains(a) || self.hosts.contains(b)))
+                || (affects_all_host_links && (self.hosts.contains(a) || self.hosts.contains(b)))
         };
         let mut pairs = Vec::new();
-        for (at, a) in everyone.iter().enumerate() {
-            pairs.extend(everyone[at + 1..].iter().filter(|b| touches(a, b)).map(|b| (a.clone(), b.clone())));
+        for (index, a) in all_hosts.iter().enumerate() {
+            pairs.extend(all_hosts[index + 1..].iter().filter(|b| touches(a, b)).map(|b| (a.clone(), b.clone())));
         }
         pairs
     }
 
     /// How many messages on its links were hit since it began.
-    pub(super) fn faults_since(&self, links: &LinkConditions) -> u64 {
-        if !self.fault.hits_messages() {
+    pub(super) fn affected_message_count(&self, links: &LinkConditions) -> u64 {
+        if !self.fault.affects_messages() {
             return 0;
         }
-        let all: u64 = links
+        let total: u64 = links
             .links()
             .into_iter()
             .filter(|(from, to)| self.hosts.contains(from) || self.hosts.contains(to))
@@ -215,11 +220,11 @@ impl InForce {
                 }
             })
             .sum();
-        all - self.earlier_hits
+        total - self.earlier_hits
     }
 }
 
-fn conditions(fault: &Fault) -> Conditions {
+fn conditions_for(fault: &Fault) -> Conditions {
     let mut conditions = Conditions::default();
     if let Fault::Throttle { bytes_per_s, .. } = fault {
         conditions.bytes_per_s = Some(*bytes_per_s);
@@ -238,16 +243,16 @@ fn conditions(fault: &Fault) -> Conditions {
 }
 
 /// Drawn from a stream of the step and the time alone, so that no other fault changes it.
-fn drawn(delay: Delay, id: u32, now: Duration) -> u64 {
-    let mut dice = dice(u64::from(id), &format!("delay at {} ms", now.as_millis()));
+fn sample_delay_ms(delay: Delay, id: u32, now: Duration) -> u64 {
+    let mut rng = labeled_rng(u64::from(id), &format!("delay at {} ms", now.as_millis()));
     match delay {
         Delay::Constant(ms) => ms,
-        Delay::Uniform(least, most) => dice.random_range(least..=most.max(least)),
+        Delay::Uniform(min, max) => rng.random_range(min..=max.max(min)),
         Delay::Exponential(mean) => {
             // Counted in tosses of whole numbers: a logarithm may differ in its last bit from one machine to the next.
-            let goes_on = |_: &u64| dice.random_range(0..=EIGHTHS) != 0;
-            let eighths = (0..EIGHTHS * LONGEST_IN_MEANS).take_while(goes_on).count() as u64;
-            mean * eighths / EIGHTHS
+            let should_continue = |_: &u64| rng.random_range(0..=STEPS_PER_MEAN) != 0;
+            let eighths = (0..STEPS_PER_MEAN * MAX_MEAN_MULTIPLE).take_while(should_continue).count() as u64;
+            mean * eighths / STEPS_PER_MEAN
         }
     }
 }

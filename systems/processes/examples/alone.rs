@@ -4,12 +4,12 @@
 
 use std::time::{Duration, Instant};
 
-use netsplit_processes::{Bounds, Engine, Error, Happening, Network, Program};
+use netsplit_processes::{Bounds, Engine, Error, Network, NetworkEvent, Program};
 
 fn main() -> Result<(), Error> {
     let mut arguments = std::env::args().skip(1);
-    let mut number = || arguments.next().and_then(|number| number.parse().ok());
-    let (Some(seed), Some(seconds)) = (number(), number()) else {
+    let mut next_number = || arguments.next().and_then(|next_number| next_number.parse().ok());
+    let (Some(seed), Some(seconds)) = (next_number(), next_number()) else {
         eprintln!("usage: alone SEED SECONDS PROGRAM ARGUMENT…");
         std::process::exit(2);
     };
@@ -17,18 +17,18 @@ fn main() -> Result<(), Error> {
         eprintln!("usage: alone SEED SECONDS PROGRAM ARGUMENT…");
         std::process::exit(2);
     };
-    let folder = tempfile::tempdir().expect("the temporary directory is created");
+    let dir = tempfile::tempdir().expect("the temporary directory is created");
     let start = Instant::now();
-    let mut network = Network::new(Engine::new(seed, folder.path(), Bounds::default())?, seed);
+    let mut network = Network::new(Engine::new(seed, dir.path(), Bounds::default())?, seed);
     let node = network.add_node("n1", [10, 0, 0, 1])?;
     network.engine.start(node, &Program::new(program).args(arguments))?;
-    while let Some(happening) = network.next(Duration::from_secs(seconds))? {
-        println!("{:?} {happening:?}", network.engine.now());
-        if matches!(happening, Happening::Program(netsplit_processes::Event::Exited { .. })) {
+    while let Some(event) = network.next(Duration::from_secs(seconds))? {
+        println!("{:?} {event:?}", network.engine.now());
+        if matches!(event, NetworkEvent::Program(netsplit_processes::Event::Exited { .. })) {
             break;
         }
     }
-    print!("{}", std::fs::read_to_string(network.engine.folder(node).join("log")).unwrap_or_default());
+    print!("{}", std::fs::read_to_string(network.engine.node_dir(node).join("log")).unwrap_or_default());
     eprintln!("{:?} simulated in {:.2?}", network.engine.now(), start.elapsed());
     Ok(())
 }

@@ -9,12 +9,12 @@ use std::net::{Ipv4Addr, SocketAddrV4};
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use netsplit_processes::{Bounds, Client, Engine, Error, Happening, Network, Program};
+use netsplit_processes::{Bounds, Client, Engine, Error, Network, NetworkEvent, Program};
 
 const REDIS: &str = "/usr/bin/redis-server";
-const CLIENTS: Ipv4Addr = Ipv4Addr::new(10, 0, 1, 1);
-const SENTINEL: Ipv4Addr = Ipv4Addr::new(10, 0, 0, 4);
-const SETTINGS: &str = "protected-mode no
+const CLIENT_ADDRESS: Ipv4Addr = Ipv4Addr::new(10, 0, 1, 1);
+const SENTINEL_ADDRESS: Ipv4Addr = Ipv4Addr::new(10, 0, 0, 4);
+const SENTINEL_CONFIG: &str = "protected-mode no
 sentinel monitor m 10.0.0.1 6379 2
 sentinel down-after-milliseconds m 1000
 sentinel failover-timeout m 3000
@@ -33,93 +33,110 @@ pub struct Outcome {
     pub logs: String,
 }
 
-/// Runs the cluster in `folder`, with its master cut off for so long.
-pub fn run(seed: u64, folder: &Path, cut: Duration) -> Result<Outcome, Error> {
-    let mut network = Network::new(Engine::new(seed, folder, Bounds::default())?, seed);
+/// Runs the cluster in `dir`, with its master cut off for so long.
+pub fn run(seed: u64, dir: &Path, partition_duration: Duration) -> Result<Outcome, Error> {
+    let mut network = Network::new(Engine::new(seed, dir, Bounds::default())?, seed);
     let address = |host: u8| Ipv4Addr::new(10, 0, 0, host);
     let second = Duration::from_secs(1);
     for host in 1..=3 {
         let node = network.add_node(&format!("r{host}"), address(host))?;
-        let common = ["--save", "", "--protected-mode", "no", "--repl-diskless-sync-delay", "0", "--repl-timeout", "5"];
-        let replica = ["--replicaof", "10.0.0.1", "6379"];
-        network.engine.start(node, &Program::new(REDIS).args(common).args(replica.iter().filter(|_| host > 1)))?;
+        let common_args =
+            ["--save", "", "--protected-mode", "no", "--repl-diskless-sync-delay", "0", "--repl-timeout", "5"];
+        let replica_args = ["--replicaof", "10.0.0.1", "6379"];
+        network
+            .engine
+            .start(node, &Program::new(REDIS).args(common_args).args(replica_args.iter().filter(|_| host > 1)))?;
     }
     while network.next(2 * second)?.is_some() {}
     for host in 4..=6 {
         let node = network.add_node(&format!("s{host}"), address(host))?;
-        std::fs::write(network.engine.folder(node).join("s.conf"), SETTINGS).expect("the directory was created above");
+        std::fs::write(network.engine.node_dir(node).join("s.conf"), SENTINEL_CONFIG)
+            .expect("the directory was created above");
         network.engine.start(node, &Program::new(REDIS).args(["s.conf", "--sentinel"]))?;
     }
     while network.next(6 * second)?.is_some() {}
     let start = network.engine.now();
-    network.cut([address(1), SENTINEL, CLIENTS], start + 2 * second, start + 2 * second + cut);
+    network.partition(
+        [address(1), SENTINEL_ADDRESS, CLIENT_ADDRESS],
+        start + 2 * second,
+        start + 2 * second + partition_duration,
+    );
 
-    let mut crowd = Crowd {
+    let mut pool = WriterPool {
         network,
-        askers: vec![Asker::new(start); 10],
-        value: 0,
+        writers: vec![SetWriter::new(start); 10],
+        last_value: 0,
         acknowledged: BTreeSet::new(),
         end: start + 30 * second,
     };
-    crowd.add_numbers()?;
-    let kept = crowd.members()?;
-    let logs = ["r1", "r2", "r3", "s4", "s5", "s6"].map(|name| std::fs::read_to_string(folder.join(name).join("log")));
+    pool.add_numbers()?;
+    let final_members = pool.read_members()?;
+    let logs = ["r1", "r2", "r3", "s4", "s5", "s6"].map(|name| std::fs::read_to_string(dir.join(name).join("log")));
     Ok(Outcome {
-        acknowledged: crowd.acknowledged.len(),
-        lost: crowd.acknowledged.difference(&kept).count(),
-        traffic: crowd.network.engine.digest(),
+        acknowledged: pool.acknowledged.len(),
+        lost: pool.acknowledged.difference(&final_members).count(),
+        traffic: pool.network.engine.digest(),
         logs: logs.map(Result::unwrap_or_default).concat(),
     })
 }
 
 /// Clients that each do one thing at a time.
-struct Crowd {
+struct WriterPool {
     network: Network,
-    askers: Vec<Asker>,
-    value: usize,
+    writers: Vec<SetWriter>,
+    last_value: usize,
     acknowledged: BTreeSet<usize>,
     end: Duration,
 }
 
 #[derive(Clone)]
-struct Asker {
+struct SetWriter {
     master: Ipv4Addr,
     connection: Option<Client>,
     /// The value that it adds, while it waits for the answer.
-    adds: Option<usize>,
+    pending_value: Option<usize>,
     /// The question that goes out when the connection stands.
-    question: Vec<u8>,
+    request: Vec<u8>,
     /// When it asks next, or gives up waiting.
-    due: Duration,
+    deadline: Duration,
 }
 
-impl Asker {
-    fn new(start: Duration) -> Asker {
-        Asker { master: Ipv4Addr::new(10, 0, 0, 1), connection: None, adds: None, question: Vec::new(), due: start }
+impl SetWriter {
+    fn new(start: Duration) -> SetWriter {
+        SetWriter {
+            master: Ipv4Addr::new(10, 0, 0, 1),
+            connection: None,
+            pending_value: None,
+            request: Vec::new(),
+            deadline: start,
+        }
     }
 }
 
-impl Crowd {
+impl WriterPool {
     fn add_numbers(&mut self) -> Result<(), Error> {
         loop {
-            let due = self.askers.iter().map(|asker| asker.due).min().unwrap_or(self.end);
-            match self.network.next(due.min(self.end))? {
-                Some(Happening::Connected(client)) => {
-                    let question = self.of(client).map(|index| std::mem::take(&mut self.askers[index].question));
-                    self.network.send(client, &question.unwrap_or_default());
+            let deadline = self.writers.iter().map(|writer| writer.deadline).min().unwrap_or(self.end);
+            match self.network.next(deadline.min(self.end))? {
+                Some(NetworkEvent::Connected(client)) => {
+                    let request =
+                        self.writer_index(client).map(|index| std::mem::take(&mut self.writers[index].request));
+                    self.network.send(client, &request.unwrap_or_default());
                 }
-                Some(Happening::Received(client, answer)) => self.answered(client, &String::from_utf8_lossy(&answer)),
-                Some(Happening::Failed(client, _) | Happening::Closed(client)) => {
-                    if let Some(index) = self.of(client) {
-                        self.give_up(index);
+                Some(NetworkEvent::Received(client, response)) => {
+                    self.handle_response(client, &String::from_utf8_lossy(&response))
+                }
+                Some(NetworkEvent::Failed(client, _) | NetworkEvent::Closed(client)) => {
+                    if let Some(index) = self.writer_index(client) {
+                        self.disconnect(index);
                     }
                 }
                 Some(_) => {}
                 None if self.network.engine.now() >= self.end => return Ok(()),
                 None => {
-                    for index in 0..self.askers.len() {
-                        if self.askers[index].due <= self.network.engine.now() {
-                            self.act(index);
+                    for index in 0..self.writers.len() {
+                        if self.writers[index].deadline <= self.network.engine.now() {
+                            self.handle_deadline(index);
                         }
                     }
                 }
@@ -127,69 +144,69 @@ impl Crowd {
         }
     }
 
-    fn of(&self, client: Client) -> Option<usize> {
-        self.askers.iter().position(|asker| asker.connection == Some(client))
+    fn writer_index(&self, client: Client) -> Option<usize> {
+        self.writers.iter().position(|writer| writer.connection == Some(client))
     }
 
     /// Its time has come: it adds the next number, or has waited too long for an answer.
-    fn act(&mut self, index: usize) {
-        if self.askers[index].adds.is_some() {
-            return self.give_up(index);
+    fn handle_deadline(&mut self, index: usize) {
+        if self.writers[index].pending_value.is_some() {
+            return self.disconnect(index);
         }
-        self.value += 1;
-        self.askers[index].adds = Some(self.value);
-        self.ask(index, self.askers[index].master, 6379, &["SADD", "k", &self.value.to_string()]);
+        self.last_value += 1;
+        self.writers[index].pending_value = Some(self.last_value);
+        self.send_request(index, self.writers[index].master, 6379, &["SADD", "k", &self.last_value.to_string()]);
     }
 
-    fn ask(&mut self, index: usize, host: Ipv4Addr, port: u16, words: &[&str]) {
-        let asker = &mut self.askers[index];
-        asker.due = self.network.engine.now() + Duration::from_millis(500);
-        if let Some(client) = asker.connection {
+    fn send_request(&mut self, index: usize, host: Ipv4Addr, port: u16, words: &[&str]) {
+        let writer = &mut self.writers[index];
+        writer.deadline = self.network.engine.now() + Duration::from_millis(500);
+        if let Some(client) = writer.connection {
             self.network.send(client, &command(words));
         } else {
-            asker.question = command(words);
-            asker.connection = Some(self.network.dial(CLIENTS, SocketAddrV4::new(host, port)));
+            writer.request = command(words);
+            writer.connection = Some(self.network.dial(CLIENT_ADDRESS, SocketAddrV4::new(host, port)));
         }
     }
 
-    fn answered(&mut self, client: Client, answer: &str) {
-        let Some(index) = self.of(client) else { return };
-        if let Some(master) = answer.strip_prefix("*2\r\n").and_then(|rest| rest.lines().nth(1)) {
-            self.askers[index].master = master.parse().expect("Sentinel returns an address");
-            self.give_up(index);
-        } else if answer.starts_with('-') {
+    fn handle_response(&mut self, client: Client, response: &str) {
+        let Some(index) = self.writer_index(client) else { return };
+        if let Some(master) = response.strip_prefix("*2\r\n").and_then(|rest| rest.lines().nth(1)) {
+            self.writers[index].master = master.parse().expect("Sentinel returns an address");
+            self.disconnect(index);
+        } else if response.starts_with('-') {
             // A replica takes no writes: a Sentinel knows who the master is.
-            self.give_up(index);
-            self.ask(index, SENTINEL, 26379, &["SENTINEL", "get-master-addr-by-name", "m"]);
+            self.disconnect(index);
+            self.send_request(index, SENTINEL_ADDRESS, 26379, &["SENTINEL", "get-master-addr-by-name", "m"]);
         } else {
-            self.acknowledged.extend(self.askers[index].adds.take());
-            self.pause(index);
+            self.acknowledged.extend(self.writers[index].pending_value.take());
+            self.schedule_next_request(index);
         }
     }
 
-    fn give_up(&mut self, index: usize) {
-        self.askers[index].adds = None;
-        if let Some(client) = self.askers[index].connection.take() {
+    fn disconnect(&mut self, index: usize) {
+        self.writers[index].pending_value = None;
+        if let Some(client) = self.writers[index].connection.take() {
             self.network.close(client);
         }
-        self.pause(index);
+        self.schedule_next_request(index);
     }
 
-    fn pause(&mut self, index: usize) {
-        let spread = (self.value * 7919 + index * 104_729) % 200;
-        self.askers[index].due = self.network.engine.now() + Duration::from_millis(spread as u64);
+    fn schedule_next_request(&mut self, index: usize) {
+        let jitter_ms = (self.last_value * 7919 + index * 104_729) % 200;
+        self.writers[index].deadline = self.network.engine.now() + Duration::from_millis(jitter_ms as u64);
     }
 
     /// What the set holds when all has settled.
-    fn members(&mut self) -> Result<BTreeSet<usize>, Error> {
-        let settled = self.end + Duration::from_secs(10);
-        while self.network.next(settled)?.is_some() {}
-        let client = self.network.dial(Ipv4Addr::new(10, 0, 1, 2), SocketAddrV4::new(self.askers[0].master, 6379));
+    fn read_members(&mut self) -> Result<BTreeSet<usize>, Error> {
+        let settle_deadline = self.end + Duration::from_secs(10);
+        while self.network.next(settle_deadline)?.is_some() {}
+        let client = self.network.dial(Ipv4Addr::new(10, 0, 1, 2), SocketAddrV4::new(self.writers[0].master, 6379));
         let mut text = Vec::new();
-        while let Some(happening) = self.network.next(settled + Duration::from_secs(6))? {
-            match happening {
-                Happening::Connected(_) => self.network.send(client, &command(&["SMEMBERS", "k"])),
-                Happening::Received(of, bytes) if of == client => text.extend(bytes),
+        while let Some(event) = self.network.next(settle_deadline + Duration::from_secs(6))? {
+            match event {
+                NetworkEvent::Connected(_) => self.network.send(client, &command(&["SMEMBERS", "k"])),
+                NetworkEvent::Received(receiver, bytes) if receiver == client => text.extend(bytes),
                 _ => {}
             }
         }
@@ -205,9 +222,9 @@ pub fn command(words: &[&str]) -> Vec<u8> {
 
 fn main() -> Result<(), Error> {
     let seed = std::env::args().nth(1).and_then(|seed| seed.parse().ok()).unwrap_or(1);
-    let folder = tempfile::tempdir().expect("the temporary directory is created");
+    let dir = tempfile::tempdir().expect("the temporary directory is created");
     let start = Instant::now();
-    let outcome = run(seed, folder.path(), Duration::from_secs(7))?;
+    let outcome = run(seed, dir.path(), Duration::from_secs(7))?;
     let mut logs = DefaultHasher::new();
     outcome.logs.hash(&mut logs);
     let Outcome { acknowledged, lost, traffic, .. } = outcome;

@@ -5,7 +5,7 @@ use std::net::SocketAddrV4;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use crate::{DiskUse, End, Engine, Error, Event, Machine, NodeId, Program, RealTime, Refusal, Timeouts, Trouble};
+use crate::{DiskFault, DiskUse, End, Engine, Error, Event, Machine, NodeId, Program, RealTime, Refusal, Timeouts};
 
 /// Programs under virtual time, or in real time.
 #[derive(Debug)]
@@ -54,13 +54,13 @@ impl Cluster {
         now(&Cluster) -> Duration;
         next_timer(&Cluster) -> Option<Duration>;
         advance_to(&mut Cluster, time: Duration);
-        folder(&Cluster, node: NodeId) -> &Path;
+        node_dir(&Cluster, node: NodeId) -> &Path;
         output(&Cluster, node: NodeId) -> PathBuf;
         refuse(&mut Cluster, end: End, why: Refusal);
         dial(&mut Cluster, node: NodeId, port: u16, from: SocketAddrV4) -> Result<End, Refusal>;
         deliver(&mut Cluster, end: End, bytes: &[u8]);
         finish(&mut Cluster, end: End);
-        passed_on(&mut Cluster, end: End, bytes: usize);
+        acknowledge_sent(&mut Cluster, end: End, bytes: usize);
         take_ran(&mut Cluster, node: NodeId) -> bool;
         unread_bytes(&Cluster, end: End) -> usize;
         write_input(&mut Cluster, node: NodeId, bytes: &[u8]);
@@ -73,17 +73,17 @@ impl Cluster {
     }
 
     engine_only! {
-        pace(&mut Cluster, end: End) = ();
+        enable_flow_control(&mut Cluster, end: End) = ();
         lose_power(&mut Cluster, node: NodeId, torn_permille: u16) -> Result<u64, Error> = Ok(0);
         sync_disk(&mut Cluster, node: NodeId) = ();
-        trouble_disk(&mut Cluster, node: NodeId, trouble: Trouble) = ();
+        set_disk_fault(&mut Cluster, node: NodeId, fault: DiskFault) = ();
         take_disk_use(&mut Cluster, node: NodeId) -> DiskUse = DiskUse::default();
         flip_bit(&mut Cluster, node: NodeId, at_permille: u16, bit: u8) -> Result<bool, Error> = Ok(false);
         deliver_datagram(&mut Cluster, node: NodeId, from: SocketAddrV4, to: SocketAddrV4, bytes: &[u8]) -> bool = true;
         datagram_refused(&mut Cluster, node: NodeId, from: SocketAddrV4, to: SocketAddrV4) = ();
         set_clock(&mut Cluster, node: NodeId, ahead_ms: i64) = ();
         interleave(&mut Cluster, node: NodeId, draw: Option<u64>) -> Result<(), Error> = Ok(());
-        take_held_up(&mut Cluster, node: NodeId) -> u64 = 0;
+        take_thread_delay_count(&mut Cluster, node: NodeId) -> u64 = 0;
         take_calls(&mut Cluster, node: NodeId) -> Vec<(&'static str, u64)> = Vec::new();
         is_open(&Cluster, end: End) -> bool = true;
         timers_set(&Cluster) -> BTreeMap<Duration, u64> = BTreeMap::new();

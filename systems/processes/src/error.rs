@@ -51,8 +51,8 @@ pub enum Error {
 }
 
 impl Error {
-    /// For `map_err`: the machine failed the engine at `what`.
-    pub(crate) fn system<E: Into<io::Error>>(what: &'static str) -> impl FnOnce(E) -> Error {
-        move |error| Error::System { what, error: error.into() }
+    /// For `map_err`: the machine failed the engine at `operation`.
+    pub(crate) fn system<E: Into<io::Error>>(operation: &'static str) -> impl FnOnce(E) -> Error {
+        move |error| Error::System { what: operation, error: error.into() }
     }
 }

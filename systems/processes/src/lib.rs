@@ -19,10 +19,11 @@ extern crate self as netsplit_processes;
 #[doc = include_str!("../README.md")]
 struct Readme;
 
+mod affinity;
 mod cluster;
+mod compat;
 mod error;
 mod event;
-mod kept;
 mod network;
 mod output_limits;
 mod platform;
@@ -36,11 +37,13 @@ mod engine;
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod tests;
 
+#[doc(hidden)]
+pub use crate::compat::in_root::*;
+pub use affinity::kept_to_processor;
 pub use cluster::Cluster;
 pub use error::Error;
 pub use event::{End, Event, Refusal, Timeouts};
-pub use kept::kept_to_processor;
-pub use network::{Carrier, Client, Happening, Hosts, Links, Network, Packet, PacketKind, Way};
+pub use network::{Carrier, Client, Hosts, Links, Network, NetworkEvent, Packet, PacketKind, Way};
 pub use platform::{Emulator, Engine, Platform};
-pub use program::{Bounds, DiskUse, Machine, NodeId, PROJECT_DIRECTORY, Program, Trouble};
-pub use real_time::{RealTime, listening};
+pub use program::{Bounds, DiskFault, DiskUse, Machine, NodeId, PROJECT_DIRECTORY, Program};
+pub use real_time::{RealTime, listen_address};

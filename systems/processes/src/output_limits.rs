@@ -9,11 +9,11 @@ pub(crate) const MAX_LOG_BYTES: u64 = 256 << 20;
 pub(crate) const MAX_UNREAD_INPUT_BYTES: usize = 64 << 20;
 
 /// Describes a program that exceeded [`MAX_LOG_BYTES`].
-pub(crate) fn log_excess() -> String {
+pub(crate) fn log_limit_message() -> String {
     format!("logged more than {} MiB", MAX_LOG_BYTES >> 20)
 }
 
 /// Describes a program that exceeded [`MAX_UNREAD_INPUT_BYTES`].
-pub(crate) fn input_excess() -> String {
+pub(crate) fn input_limit_message() -> String {
     format!("left more than {} MiB of its standard input unread", MAX_UNREAD_INPUT_BYTES >> 20)
 }

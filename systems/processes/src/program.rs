@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 /// What programs call their node's folder: the same in every run, wherever it is.
-pub(crate) const FOLDER: &str = "/proc/self/fd/1021";
+pub(crate) const NODE_DIR_PATH: &str = "/proc/self/fd/1021";
 
 /// The path at which programs see their [project directory](Program::project), wherever that is on the host.
 ///
@@ -32,7 +32,7 @@ pub struct Program {
     pub(crate) path: PathBuf,
     pub(crate) arguments: Vec<OsString>,
     pub(crate) environment: Vec<(OsString, OsString)>,
-    pub(crate) talks: bool,
+    pub(crate) has_piped_stdio: bool,
     pub(crate) project: Option<PathBuf>,
     pub(crate) shared_directories: Vec<PathBuf>,
 }
@@ -40,29 +40,30 @@ pub struct Program {
 impl Program {
     /// The program at `path`, which is absolute. It gets no variable of this process, but those that every run has.
     pub fn new(path: impl Into<PathBuf>) -> Program {
-        let always = [("PATH", "/usr/local/bin:/usr/bin:/bin"), ("HOME", FOLDER), ("LANG", "C.UTF-8"), ("TZ", "UTC")];
-        let environment = always.map(|(name, value)| (name.into(), value.into())).to_vec();
+        let default_env =
+            [("PATH", "/usr/local/bin:/usr/bin:/bin"), ("HOME", NODE_DIR_PATH), ("LANG", "C.UTF-8"), ("TZ", "UTC")];
+        let environment = default_env.map(|(name, value)| (name.into(), value.into())).to_vec();
         Program {
             path: path.into(),
             arguments: Vec::new(),
             environment,
-            talks: false,
+            has_piped_stdio: false,
             project: None,
             shared_directories: Vec::new(),
         }
     }
 
     /// The same program with its texts changed; what is no text stays.
-    pub(crate) fn with_texts(mut self, change: impl Fn(&str) -> String) -> Program {
-        let changed = |text: &OsString| text.to_str().map_or_else(|| text.clone(), |text| change(text).into());
-        self.arguments = self.arguments.iter().map(changed).collect();
-        self.environment = self.environment.iter().map(|(name, value)| (name.clone(), changed(value))).collect();
+    pub(crate) fn map_strings(mut self, transform: impl Fn(&str) -> String) -> Program {
+        let apply = |text: &OsString| text.to_str().map_or_else(|| text.clone(), |text| transform(text).into());
+        self.arguments = self.arguments.iter().map(apply).collect();
+        self.environment = self.environment.iter().map(|(name, value)| (name.clone(), apply(value))).collect();
         self
     }
 
     /// The value of a variable where the node's folder is really this one.
-    pub(crate) fn in_folder(value: &OsString, folder: &Path) -> OsString {
-        if value == FOLDER { folder.into() } else { value.clone() }
+    pub(crate) fn resolve_node_dir(value: &OsString, dir: &Path) -> OsString {
+        if value == NODE_DIR_PATH { dir.into() } else { value.clone() }
     }
 
     /// Adds arguments.
@@ -76,7 +77,7 @@ impl Program {
     #[must_use]
     pub fn env(mut self, name: impl Into<OsString>, value: impl Into<OsString>) -> Program {
         let name = name.into();
-        self.environment.retain(|(known, _)| *known != name);
+        self.environment.retain(|(existing, _)| *existing != name);
         self.environment.push((name, value.into()));
         self
     }
@@ -108,8 +109,8 @@ impl Program {
     /// Its standard input and output are the engine's: see [`Event::Printed`](crate::Event::Printed). Else its input is empty and
     /// its output goes to the file `log` in the node's folder, where its errors go in any case.
     #[must_use]
-    pub fn talks(mut self) -> Program {
-        self.talks = true;
+    pub fn piped_stdio(mut self) -> Program {
+        self.has_piped_stdio = true;
         self
     }
 }
@@ -135,7 +136,7 @@ impl Default for Bounds {
 
 /// What is wrong with a disk; all of it together can be.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Trouble {
+pub struct DiskFault {
     /// Nothing can be written that takes new room.
     pub full: bool,
     /// No sync succeeds. What it was to write is lost with the power, even when a later one succeeds: Linux takes it for written.

@@ -10,7 +10,7 @@ pub struct Catalog {
     /// The systems that `netsplit list` prints. The first one is the default.
     pub systems: &'static [System],
     /// The buggy variants that `netsplit list` prints separately.
-    pub weakened: &'static [System],
+    pub buggy_variants: &'static [System],
     /// The systems that only netsplit's own tests use.
     pub unlisted: &'static [System],
     /// The deliberate bug of each buggy variant.
@@ -22,7 +22,7 @@ inventory::collect!(Catalog);
 impl Catalog {
     /// Returns the catalog of `netsplit-systems`, or an empty catalog if the program does not link that crate.
     pub fn linked() -> &'static Catalog {
-        const EMPTY: &Catalog = &Catalog { systems: &[], weakened: &[], unlisted: &[], bugs: &[] };
+        const EMPTY: &Catalog = &Catalog { systems: &[], buggy_variants: &[], unlisted: &[], bugs: &[] };
         inventory::iter::<Catalog>.into_iter().next().unwrap_or(EMPTY)
     }
 }
@@ -42,7 +42,7 @@ pub struct DeliberateBug {
 
 impl DeliberateBug {
     /// Returns the bug of the built-in variant with this name, or `None` for any other system.
-    pub fn of(system: &str) -> Option<&'static DeliberateBug> {
+    pub fn for_system(system: &str) -> Option<&'static DeliberateBug> {
         Catalog::linked().bugs.iter().find(|bug| bug.system == system)
     }
 }

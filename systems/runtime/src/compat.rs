@@ -6,13 +6,13 @@ use std::sync::Arc;
 
 use crate::net::conditions::{LinkConditions, MessageFaultCounts};
 use crate::node::Node;
-use crate::node::journal::BadJournal;
+use crate::node::journal::JournalError;
 use crate::node::monitor::{InvariantMonitor, Violation};
 
 pub use crate::net::{call, conditions as weather, http, json, message_log as wire, peers, rpc};
 pub use crate::node::{clock, dice, disk, journal, monitor, pause as gate};
 pub use crate::redis::host as redis_host;
-pub use crate::system::story;
+pub use crate::system::description as story;
 
 /// Earlier names in `net::conditions`.
 pub(crate) mod conditions_aliases {
@@ -99,7 +99,7 @@ impl Node {
     /// The earlier name of [`Node::begin_incarnation`].
     #[doc(hidden)]
     #[deprecated(since = "0.2.0", note = "renamed to `begin_incarnation`")]
-    pub async fn begin_life(&self, journal: &'static str) -> Result<u64, BadJournal> {
+    pub async fn begin_life(&self, journal: &'static str) -> Result<u64, JournalError> {
         self.begin_incarnation(journal).await
     }
 }
@@ -117,5 +117,337 @@ impl InvariantMonitor {
     #[deprecated(since = "0.2.0", note = "renamed to `violations`")]
     pub fn contradictions(&self) -> Vec<Violation> {
         self.violations()
+    }
+}
+
+/// Old names of items in `crate::clients::mailbox`.
+pub(crate) mod in_clients_mailbox {
+    pub use crate::clients::mailbox::list_received as arrived;
+}
+
+/// Old names of items in `crate::clients::supervisor`.
+pub(crate) mod in_clients_supervisor {
+    pub use crate::clients::supervisor::{completed_jobs as done, submit_job as work};
+}
+
+/// Old names of items in `crate::drop_in`.
+pub(crate) mod in_drop_in {
+    pub use crate::drop_in::run_as_client as asking;
+}
+
+/// Old names of items in `crate::net::call`.
+pub(crate) mod in_net_call {
+    pub use crate::net::call::EFFECT_HEADER as EFFECT;
+}
+
+/// Old names of items in `crate::net::message_text`.
+pub(crate) mod in_net_message_text {
+    pub use crate::net::message_text::format_message as text;
+}
+
+/// Old names of items in `crate::net::peers`.
+pub(crate) mod in_net_peers {
+    pub use crate::net::peers::request_all as ask_each;
+}
+
+/// Old names of items in `crate::node::dice`.
+pub(crate) mod in_node_dice {
+    pub use crate::node::dice::labeled_rng as dice;
+}
+
+/// Old names of items in `crate::node::disk`.
+pub(crate) mod in_node_disk {
+    pub use crate::node::disk::DiskFault as Trouble;
+}
+
+/// Old names of items in `crate::node::journal`.
+pub(crate) mod in_node_journal {
+    pub use crate::node::journal::JournalError as BadJournal;
+}
+
+/// Old names of items in `crate::node::monitor::states`.
+pub(crate) mod in_node_monitor_states {
+    pub use crate::node::monitor::states::StateChange as Says;
+}
+
+/// Old names of items in `crate::redis`.
+pub(crate) mod in_redis {
+    pub use crate::redis::CommandOutput as Answer;
+}
+
+/// Old names of items in `crate::redis::aof`.
+pub(crate) mod in_redis_aof {
+    pub use crate::redis::aof::CorruptLogError as BadLog;
+}
+
+/// Old names of items in `crate::system::description`.
+pub(crate) mod in_system_description {
+    pub use crate::system::description::{
+        DUPLICATE_EXECUTION_ANOMALIES as DONE_TWICE, LOST_WRITE_ANOMALIES as LOST_WRITES,
+        STALE_READ_ANOMALIES as OLD_READS, SystemDescription as Story, TORN_TRANSACTION_ANOMALIES as TORN,
+    };
+}
+
+impl crate::net::conditions::Conditions {
+    #[doc(hidden)]
+    #[must_use]
+    pub fn worse(self, other: crate::net::conditions::Conditions) -> crate::net::conditions::Conditions {
+        self.combine(other)
+    }
+}
+
+impl crate::net::conditions::LinkConditions {
+    #[doc(hidden)]
+    pub fn set_passage(&self, from: &str, to: &str, state: crate::net::packets::Passage, delay: std::time::Duration) {
+        self.set_link_state(from, to, state, delay)
+    }
+}
+
+impl crate::net::contents::MessageContents {
+    #[doc(hidden)]
+    pub fn whole(&self, position: usize) -> Option<&[u8]> {
+        self.full_payload(position)
+    }
+
+    #[doc(hidden)]
+    pub fn of<'a>(
+        &'a self,
+        messages: &'a [crate::net::message_log::Message],
+    ) -> impl Iterator<Item = (&'a crate::net::message_log::Message, &'a [u8])> {
+        self.pair_with_prefixes(messages)
+    }
+}
+
+impl crate::net::message_log::MessageEvent {
+    #[doc(hidden)]
+    pub fn departs(self) -> bool {
+        self.is_departure()
+    }
+}
+
+impl crate::net::Net {
+    #[doc(hidden)]
+    pub fn passage(&self, from: &str, to: &str) -> crate::net::packets::Passage {
+        self.link_state(from, to)
+    }
+
+    #[doc(hidden)]
+    pub fn is_narrow(&self, from: &str, to: &str) -> bool {
+        self.is_throttled(from, to)
+    }
+
+    #[doc(hidden)]
+    pub fn packet_arrived(&self, now: std::time::Duration, packet: &crate::net::packets::Packet<'_>) {
+        self.record_packet_arrival(now, packet)
+    }
+}
+
+impl crate::net::traffic::Traffic {
+    #[doc(hidden)]
+    pub fn seldom_hit(&self) -> Option<(String, String)> {
+        self.least_targeted_message()
+    }
+
+    #[doc(hidden)]
+    pub fn hit(&self) {
+        self.mark_targeted()
+    }
+
+    #[doc(hidden)]
+    pub fn look_again(&self) {
+        self.reset_recent_messages()
+    }
+}
+
+impl crate::node::clock::Clock {
+    #[doc(hidden)]
+    pub fn reading(time_source: fn() -> std::time::Duration) -> crate::node::clock::Clock {
+        Self::from_time_source(time_source)
+    }
+
+    #[doc(hidden)]
+    pub fn correct(&self) {
+        self.reset_skew()
+    }
+}
+
+impl crate::node::disk::Disk {
+    #[doc(hidden)]
+    pub fn on(medium: std::sync::Arc<dyn crate::node::disk::Medium>) -> crate::node::disk::Disk {
+        Self::new(medium)
+    }
+}
+
+impl crate::node::disk::SimulatedDisk {
+    #[doc(hidden)]
+    pub fn with_syncs_of(sync_latency: std::time::Duration) -> crate::node::disk::SimulatedDisk {
+        Self::with_sync_latency(sync_latency)
+    }
+
+    #[doc(hidden)]
+    pub fn forget(&self) -> usize {
+        self.wipe()
+    }
+
+    #[doc(hidden)]
+    pub fn take_troubled(&self) -> u64 {
+        self.take_faulted_op_count()
+    }
+
+    #[doc(hidden)]
+    pub fn stand_for(&self, faulted_ops: u64, is_syncing: bool) {
+        self.mirror_real_disk(faulted_ops, is_syncing)
+    }
+
+    #[doc(hidden)]
+    pub fn trouble(&self, trouble: crate::node::disk::DiskFault) {
+        self.set_fault(trouble)
+    }
+
+    #[doc(hidden)]
+    pub fn present_trouble(&self) -> crate::node::disk::DiskFault {
+        self.current_fault()
+    }
+}
+
+impl crate::node::Node {
+    #[doc(hidden)]
+    pub fn everyone(&self) -> Vec<std::sync::Arc<str>> {
+        self.all_nodes()
+    }
+}
+
+impl crate::node::monitor::InvariantMonitor {
+    #[doc(hidden)]
+    pub fn lead(&self, node: &std::sync::Arc<str>, term: u64) {
+        self.record_leader(node, term)
+    }
+
+    #[doc(hidden)]
+    pub fn elected(&self, node: &std::sync::Arc<str>, term: u64, majority: usize) {
+        self.record_election(node, term, majority)
+    }
+
+    #[doc(hidden)]
+    pub fn chosen(&self, node: &std::sync::Arc<str>, term: u64, majority: usize) {
+        self.record_election_without_self_vote(node, term, majority)
+    }
+
+    #[doc(hidden)]
+    pub fn follow(&self, node: &std::sync::Arc<str>) {
+        self.record_follower(node)
+    }
+
+    #[doc(hidden)]
+    pub fn commit(&self, node: &std::sync::Arc<str>, index: u64, term: u64) {
+        self.record_commit(node, index, term)
+    }
+
+    #[doc(hidden)]
+    pub fn vote(&self, voter: &std::sync::Arc<str>, term: u64, candidate: &std::sync::Arc<str>) {
+        self.record_vote(voter, term, candidate)
+    }
+
+    #[doc(hidden)]
+    pub fn remember(&self, voter: &std::sync::Arc<str>, term: u64, candidate: Option<&std::sync::Arc<str>>) {
+        self.check_recovered_vote(voter, term, candidate)
+    }
+
+    #[doc(hidden)]
+    pub fn agree(&self, node: &std::sync::Arc<str>, kind: &'static str, key: String, value: &str) {
+        self.check_agreement(node, kind, key, value)
+    }
+
+    #[doc(hidden)]
+    pub fn rely(&self, node: &std::sync::Arc<str>, kind: &'static str, key: &str, version: (u64, u64)) {
+        self.record_acknowledged(node, kind, key, version)
+    }
+
+    #[doc(hidden)]
+    pub fn commit_in(&self, node: &std::sync::Arc<str>, index: u64, term: u64, current_term: u64) {
+        self.record_commit_in_term(node, index, term, current_term)
+    }
+
+    #[doc(hidden)]
+    pub fn ended(&self, node: &std::sync::Arc<str>) {
+        self.record_process_reset(node)
+    }
+}
+
+impl crate::node::pause::PauseGate {
+    #[doc(hidden)]
+    pub fn of(host: &str) -> crate::node::pause::PauseGate {
+        Self::for_host(host)
+    }
+
+    #[doc(hidden)]
+    pub fn present_host() -> Option<std::sync::Arc<str>> {
+        Self::current_host()
+    }
+
+    #[doc(hidden)]
+    pub fn shut(&self) {
+        self.pause()
+    }
+
+    #[doc(hidden)]
+    pub fn open(&self) {
+        self.resume()
+    }
+
+    #[doc(hidden)]
+    pub fn is_shut(&self) -> bool {
+        self.is_paused()
+    }
+}
+
+impl crate::redis::Embedded {
+    #[doc(hidden)]
+    #[must_use]
+    pub fn shown_on(
+        self,
+        monitor: &crate::node::monitor::InvariantMonitor,
+        host: &std::sync::Arc<str>,
+    ) -> crate::redis::Embedded {
+        self.with_monitor(monitor, host)
+    }
+}
+
+impl crate::system::Level {
+    #[doc(hidden)]
+    pub fn word(self) -> &'static str {
+        self.description()
+    }
+}
+
+impl crate::system::Offer {
+    #[doc(hidden)]
+    pub fn word(self) -> &'static str {
+        self.description()
+    }
+
+    #[doc(hidden)]
+    pub const WHOLE_SHORTENER: &'static [crate::system::Offer] = Self::ALL_SHORTENER_FEATURES;
+}
+
+impl crate::system::Fsync {
+    #[doc(hidden)]
+    pub fn torn(self) -> crate::redis::aof::TornTransaction {
+        self.torn_transaction_policy()
+    }
+}
+
+impl crate::system::description::SystemDescription {
+    #[doc(hidden)]
+    pub fn explains(&self, anomaly: &str) -> Option<&'static crate::system::description::Failure> {
+        self.best_explanation(anomaly)
+    }
+
+    #[doc(hidden)]
+    pub fn explaining<'a>(
+        &self,
+        anomaly: &'a str,
+    ) -> impl Iterator<Item = &'static crate::system::description::Failure> + use<'a> {
+        self.explanations(anomaly)
     }
 }

@@ -13,7 +13,7 @@ use crate::net::Net;
 use crate::net::conditions::LinkConditions;
 use crate::net::message_log::Recorder;
 use crate::node::clock::Clock;
-use crate::node::dice::dice;
+use crate::node::dice::labeled_rng;
 use crate::node::disk::SimulatedDisk;
 use crate::node::monitor::InvariantMonitor;
 use crate::node::pause::PauseGate;
@@ -28,12 +28,12 @@ pub struct Cluster {
 }
 
 /// A node with this disk that has no peers, for what needs none.
-pub fn alone(name: &str, disk: &SimulatedDisk) -> Node {
+pub fn standalone_node(name: &str, disk: &SimulatedDisk) -> Node {
     Node {
         id: name.into(),
         peers: Vec::new(),
         cookie: "cookie".into(),
-        rng: dice(1, name),
+        rng: labeled_rng(1, name),
         disk: disk.disk(),
         clock: Clock::default(),
         net: Net::simulated(name.into(), Recorder::default(), LinkConditions::perfect(1)),
@@ -62,7 +62,7 @@ impl Cluster {
                 id: name.clone(),
                 peers: names.iter().filter(|peer| *peer != name).cloned().collect(),
                 cookie: "cookie".into(),
-                rng: dice(1, name),
+                rng: labeled_rng(1, name),
                 disk: disk.disk(),
                 clock: Clock::default(),
                 net: Net::simulated(name.clone(), Recorder::default(), cluster.links.clone()),
@@ -77,29 +77,29 @@ impl Cluster {
     }
 
     /// Runs `client` on a host of its own and returns what it returns.
-    pub fn ask<T: 'static, F: Future<Output = T> + 'static>(&mut self, client: impl FnOnce(Net) -> F) -> T {
-        self.drive(client, |_, _| ())
+    pub fn run_client<T: 'static, F: Future<Output = T> + 'static>(&mut self, client: impl FnOnce(Net) -> F) -> T {
+        self.run_client_with_hook(client, |_, _| ())
     }
 
-    /// The same, with `between` called after every step, with the simulated time in milliseconds.
-    pub fn drive<T: 'static, F: Future<Output = T> + 'static>(
+    /// The same, with `after_step` called after every step, with the simulated time in milliseconds.
+    pub fn run_client_with_hook<T: 'static, F: Future<Output = T> + 'static>(
         &mut self,
         client: impl FnOnce(Net) -> F,
-        mut between: impl FnMut(&mut Cluster, u64),
+        mut after_step: impl FnMut(&mut Cluster, u64),
     ) -> T {
-        let answer = Rc::new(RefCell::new(None));
+        let result = Rc::new(RefCell::new(None));
         let name = format!("client-{}", self.sim.elapsed().as_millis());
-        let asking = client(Net::simulated(name.as_str().into(), Recorder::default(), self.links.clone()));
-        let answered = answer.clone();
+        let client_future = client(Net::simulated(name.as_str().into(), Recorder::default(), self.links.clone()));
+        let result_slot = result.clone();
         self.sim.client(name, async move {
-            *answered.borrow_mut() = Some(asking.await);
+            *result_slot.borrow_mut() = Some(client_future.await);
             Ok::<_, NodeError>(())
         });
-        while answer.borrow().is_none() {
+        while result.borrow().is_none() {
             self.sim.step().expect("no host should exit");
             let now_ms = u64::try_from(self.sim.elapsed().as_millis()).unwrap_or(u64::MAX);
-            between(self, now_ms);
+            after_step(self, now_ms);
         }
-        answer.take().expect("the loop exits only after the result is set")
+        result.take().expect("the loop exits only after the result is set")
     }
 }

@@ -20,14 +20,14 @@ pub(super) fn router<P: Presence>(groups: P) -> Router {
 
 async fn join<P: Presence>(State(groups): State<P>, Path((group, member)): Path<(String, String)>) -> Response {
     groups.join(&group, member);
-    json::answer(&true)
+    json::response(&true)
 }
 
 /// Whether the member was at this node.
 async fn leave<P: Presence>(State(groups): State<P>, Path((group, member)): Path<(String, String)>) -> Response {
-    json::answer(&groups.leave(&group, &member))
+    json::response(&groups.leave(&group, &member))
 }
 
 async fn members<P: Presence>(State(groups): State<P>, Path(group): Path<String>) -> Response {
-    json::answer(&groups.members(&group))
+    json::response(&groups.members(&group))
 }

@@ -24,12 +24,12 @@ use std::sync::Arc;
 
 use futures::future::try_join;
 
-use crate::membership::roster::{Monitor, Roster, Say};
+use crate::membership::roster::{DeadNodePolicy, Roster, RosterRequest};
 use crate::net::http;
 use crate::net::peers;
 use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture};
-use crate::system::story::{Failure, Story};
+use crate::system::description::{Failure, SystemDescription};
 use crate::system::{Claim, Level, MINIMUM, Offer, System};
 
 /// The system: all agree in the end, on whoever lives.
@@ -42,12 +42,12 @@ pub const GROUPS: System = System {
     redis: None,
     leads: false,
     claims: &[Claim { level: Level::Eventual, under: MINIMUM, weakened: false }],
-    story: Story {
+    story: SystemDescription {
         mechanism: "Each node broadcasts its local members whenever they change or a peer comes up. The other nodes \
                     list those members only while the same incarnation of that node keeps sending heartbeats.",
         failures: &[],
     },
-    start: |node| start(node, Monitor::Removes),
+    start: |node| start(node, DeadNodePolicy::Remove),
 };
 
 /// Weakened: nobody removes the members of a node that died.
@@ -56,7 +56,7 @@ pub const GROUPS_NO_MONITOR: System = System {
     about: "`groups` without node monitoring: members of a crashed node are never removed",
     gives_up: "accurate membership after a node crashes",
     claims: &[Claim { level: Level::Eventual, under: MINIMUM, weakened: true }],
-    story: Story {
+    story: SystemDescription {
         mechanism: "Each node broadcasts its local members. The other nodes keep listing those members even after \
                     that node restarts.",
         failures: &[Failure {
@@ -72,7 +72,7 @@ pub const GROUPS_NO_MONITOR: System = System {
                    are alive.",
         }],
     },
-    start: |node| start(node, Monitor::Keeps),
+    start: |node| start(node, DeadNodePolicy::Keep),
     ..GROUPS
 };
 
@@ -87,53 +87,55 @@ pub(crate) trait Presence: Clone + Send + Sync + 'static {
 }
 
 /// A node's own members, by their groups.
-type Own = BTreeMap<String, BTreeSet<String>>;
+type LocalMembers = BTreeMap<String, BTreeSet<String>>;
 
 /// A node; clones are the same.
 #[derive(Clone, Debug)]
 struct Groups {
-    roster: Roster<Own>,
-    states: StateLog,
+    roster: Roster<LocalMembers>,
+    state_log: StateLog,
 }
 
 impl Groups {
     /// Says who joined here and has not left.
-    fn show(&self, group: &str) {
-        let members = self.roster.own(|own| own.get(group).cloned().unwrap_or_default());
-        self.states.holds(group, Some(format!("{members:?}")));
+    fn log_local_members(&self, group: &str) {
+        let members = self.roster.with_local(|local_members| local_members.get(group).cloned().unwrap_or_default());
+        self.state_log.record_value(group, Some(format!("{members:?}")));
     }
 }
 
 impl Presence for Groups {
     fn join(&self, group: &str, member: String) {
-        self.roster.change(|own| own.entry(group.to_owned()).or_default().insert(member));
-        self.show(group);
+        self.roster.update_local(|local_members| local_members.entry(group.to_owned()).or_default().insert(member));
+        self.log_local_members(group);
     }
 
     fn leave(&self, group: &str, member: &str) -> bool {
-        let left = self.roster.change(|own| own.get_mut(group).is_some_and(|members| members.remove(member)));
-        self.show(group);
-        left
+        let was_removed = self
+            .roster
+            .update_local(|local_members| local_members.get_mut(group).is_some_and(|members| members.remove(member)));
+        self.log_local_members(group);
+        was_removed
     }
 
     fn members(&self, group: &str) -> BTreeSet<String> {
-        let mut members = self.roster.own(|own| own.get(group).cloned().unwrap_or_default());
-        for (_, mut theirs) in self.roster.shown() {
-            members.append(&mut theirs.remove(group).unwrap_or_default());
+        let mut members = self.roster.with_local(|local_members| local_members.get(group).cloned().unwrap_or_default());
+        for (_, mut peer_members) in self.roster.visible_peer_states() {
+            members.append(&mut peer_members.remove(group).unwrap_or_default());
         }
         members
     }
 }
 
-fn start(node: Node, monitor: Monitor) -> NodeFuture {
+fn start(node: Node, monitor: DeadNodePolicy) -> NodeFuture {
     Box::pin(async move {
-        let states = StateLog::new(&node.id, &node.board);
-        let groups = Groups { roster: Roster::begin(&node, monitor).await?, states };
+        let state_log = StateLog::new(&node.id, &node.board);
+        let groups = Groups { roster: Roster::start(&node, monitor).await?, state_log };
         let roster = groups.roster.clone();
-        let answer = move |from: Arc<str>, say: Say<Own>| {
-            let heard = roster.heard(from, say);
-            async move { heard }
+        let handler = move |from: Arc<str>, message: RosterRequest<LocalMembers>| {
+            let reply = roster.handle_request(from, message);
+            async move { reply }
         };
-        try_join(peers::serve(&node, answer), http::serve(&node.net, api::router(groups))).await.map(|_| ())
+        try_join(peers::serve(&node, handler), http::serve(&node.net, api::router(groups))).await.map(|_| ())
     })
 }

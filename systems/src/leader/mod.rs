@@ -41,9 +41,9 @@ use crate::net::http;
 use crate::net::peers::{self, Peers};
 use crate::node::clock::Clock;
 use crate::node::{Node, NodeFuture, spawn};
-use crate::system::story::Story;
+use crate::system::description::SystemDescription;
 use crate::system::{Claim, Level, MINIMUM, Offer, System};
-use job::Desk;
+use job::JobDispatcher;
 use quorum::Quorum;
 use supervisor::Supervisor;
 use voter::{Checkpoint, Voter};
@@ -58,35 +58,36 @@ pub const LEADER: System = System {
     redis: None,
     leads: true,
     claims: &[Claim { level: Level::Linearizable, under: MINIMUM, weakened: false }],
-    story: Story {
+    story: SystemDescription {
         mechanism: "A node becomes leader when a majority grants it a lease. Each lease has a fencing token that is \
                     higher than all earlier tokens. The leader reads the job's last number from a majority and writes \
                     the next number to a majority. A node that has seen a higher token rejects both requests.",
         failures: &[],
     },
-    start: |node| start(node, RULES),
+    start: |node| start(node, CORRECT_RULES),
 };
 
 /// How long a lease lasts.
-const LEASE: Duration = Duration::from_millis(800);
+const LEASE_DURATION: Duration = Duration::from_millis(800);
 
 /// The rules that a node keeps to.
 #[derive(Clone, Copy, Debug)]
-struct Rules {
+struct SafetyRules {
     /// Whether the storage refuses a token that is older than one that it has seen.
-    fences: bool,
+    enforces_fencing: bool,
     /// What measures a lease.
-    timer: Timer,
+    clock_kind: ClockKind,
     /// Whether a voter that is started again knows which tokens it has promised.
-    remembers: bool,
+    persists_promises: bool,
 }
 
 /// All of them.
-const RULES: Rules = Rules { fences: true, timer: Timer::Monotonic, remembers: true };
+const CORRECT_RULES: SafetyRules =
+    SafetyRules { enforces_fencing: true, clock_kind: ClockKind::Monotonic, persists_promises: true };
 
 /// What measures a lease.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Timer {
+enum ClockKind {
     /// A clock that nobody sets.
     Monotonic,
     /// A clock that can be set.
@@ -95,16 +96,16 @@ enum Timer {
 
 /// The time by which a node measures leases; clones are the same.
 #[derive(Clone, Debug)]
-enum Watch {
-    Since(Instant),
+enum LeaseClock {
+    Monotonic(Instant),
     WallClock(Clock),
 }
 
-impl Watch {
+impl LeaseClock {
     fn now(&self) -> Duration {
         match self {
-            Watch::Since(started) => started.elapsed(),
-            Watch::WallClock(clock) => clock.now(),
+            LeaseClock::Monotonic(started) => started.elapsed(),
+            LeaseClock::WallClock(clock) => clock.now(),
         }
     }
 }
@@ -143,29 +144,29 @@ enum Reply {
     NotActed(String),
 }
 
-fn start(node: Node, rules: Rules) -> NodeFuture {
+fn start(node: Node, rules: SafetyRules) -> NodeFuture {
     Box::pin(async move {
-        let watch = match rules.timer {
-            Timer::Monotonic => Watch::Since(Instant::now()),
+        let lease_clock = match rules.clock_kind {
+            ClockKind::Monotonic => LeaseClock::Monotonic(Instant::now()),
             // Deliberate bug in `leader-wall-clock`.
-            Timer::WallClock => Watch::WallClock(node.clock.clone()),
+            ClockKind::WallClock => LeaseClock::WallClock(node.clock.clone()),
         };
-        let voter = Voter::open(&node.disk, watch.clone(), rules)?;
-        node.board.recover(&node.id, quorum::PROMISED, |_| Some((voter.promised(), 0)));
-        node.board.recover(&node.id, quorum::STORED, |_| Some(voter.stored()));
-        let quorum = Quorum::new(&node, Peers::of(&node), voter.clone());
-        let (desk, door) = Desk::new(quorum.clone());
-        spawn(Supervisor::new(&node, quorum, watch).supervise(door));
-        let answering = desk.clone();
-        let answer = move |from: Arc<str>, request: Request| {
-            let (voter, desk) = (voter.clone(), answering.clone());
+        let voter = Voter::open(&node.disk, lease_clock.clone(), rules)?;
+        node.board.check_recovered(&node.id, quorum::PROMISED_TOKEN_LABEL, |_| Some((voter.promised_token(), 0)));
+        node.board.check_recovered(&node.id, quorum::CHECKPOINT_LABEL, |_| Some(voter.stored_checkpoint()));
+        let quorum = Quorum::new(&node, Peers::new(&node), voter.clone());
+        let (dispatcher, job_channels) = JobDispatcher::new(quorum.clone());
+        spawn(Supervisor::new(&node, quorum, lease_clock).supervise(job_channels));
+        let handler_dispatcher = dispatcher.clone();
+        let handler = move |from: Arc<str>, request: Request| {
+            let (voter, dispatcher) = (voter.clone(), handler_dispatcher.clone());
             async move {
                 match request {
-                    Request::Act => desk.act().await.map_or_else(Reply::NotActed, Reply::Acted),
-                    request => voter.answer(&from, &request).await,
+                    Request::Act => dispatcher.run_locally().await.map_or_else(Reply::NotActed, Reply::Acted),
+                    request => voter.handle_request(&from, &request).await,
                 }
             }
         };
-        try_join(peers::serve(&node, answer), http::serve(&node.net, api::router(desk))).await.map(|_| ())
+        try_join(peers::serve(&node, handler), http::serve(&node.net, api::router(dispatcher))).await.map(|_| ())
     })
 }

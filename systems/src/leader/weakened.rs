@@ -1,29 +1,30 @@
 //! Weakened variants: a lease without a fence, one that clocks that can be set measure, and votes that a restart forgets.
 
-use super::{LEADER, RULES, Rules, Timer, start};
-use crate::system::story::{Failure, Story};
+use super::{CORRECT_RULES, ClockKind, LEADER, SafetyRules, start};
+use crate::system::description::{Failure, SystemDescription};
 use crate::system::{Claim, Level, MINIMUM, System};
 
-const WEAKENED: &[Claim] = &[Claim { level: Level::Linearizable, under: MINIMUM, weakened: true }];
+const BUGGY_CLAIMS: &[Claim] = &[Claim { level: Level::Linearizable, under: MINIMUM, weakened: true }];
 
-const BOTH_ACT: &[&str] = &["two-leaders", "duplicated", "went-back"];
+const SPLIT_BRAIN_ANOMALIES: &[&str] = &["two-leaders", "duplicated", "went-back"];
 
-const REMEDY: &str = "Give each lease a higher fencing token than the last, and make the storage reject older tokens.";
+const FENCING_FIX: &str =
+    "Give each lease a higher fencing token than the last, and make the storage reject older tokens.";
 
-const COST: &str = "The storage must persist the highest token it has seen and check it on every access.";
+const FENCING_COST: &str = "The storage must persist the highest token it has seen and check it on every access.";
 
 /// What no lease prevents: to act takes time, and the lease may end before the act has.
-const LATE: Failure = Failure {
-    anomalies: BOTH_ACT,
+const LATE_WRITE: Failure = Failure {
+    anomalies: SPLIT_BRAIN_ANOMALIES,
     steps: &[
         "[if pause] The leader is paused for longer than its lease. [else if delay] The leader's write waits in the \
          network until the lease expires.",
         "Another node acquires the lease and runs the job.",
         "The old leader does not know that its lease has expired. Its write overwrites the new leader's work.",
     ],
-    remedy: REMEDY,
+    remedy: FENCING_FIX,
     variant: Some("leader"),
-    cost: COST,
+    cost: FENCING_COST,
 };
 
 /// Weakened: the storage does not look at tokens.
@@ -31,13 +32,13 @@ pub const LEADER_NO_FENCE: System = System {
     name: "leader-no-fence",
     about: "`leader` without fencing: the storage accepts writes with an outdated token",
     gives_up: "mutual exclusion when the leader is paused for longer than its lease",
-    claims: WEAKENED,
-    story: Story {
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
         mechanism: "A node becomes leader when a majority grants it a lease, and remains leader until it fails to \
                     renew the lease. The storage does not check fencing tokens.",
-        failures: &[LATE],
+        failures: &[LATE_WRITE],
     },
-    start: |node| start(node, Rules { fences: false, ..RULES }),
+    start: |node| start(node, SafetyRules { enforces_fencing: false, ..CORRECT_RULES }),
     ..LEADER
 };
 
@@ -46,13 +47,13 @@ pub const LEADER_WALL_CLOCK: System = System {
     name: "leader-wall-clock",
     about: "`leader` without fencing, and with leases timed by each node's wall clock",
     gives_up: "mutual exclusion when clocks jump",
-    claims: WEAKENED,
-    story: Story {
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
         mechanism: "A node becomes leader when a majority grants it a lease. Each node uses its own wall clock to \
                     decide when the lease expires. The storage does not check fencing tokens.",
         failures: &[
             Failure {
-                anomalies: BOTH_ACT,
+                anomalies: SPLIT_BRAIN_ANOMALIES,
                 steps: &[
                     "The leader holds a lease from a majority.",
                     "[if skew] The clocks of other nodes jump forward. These nodes consider the lease expired and \
@@ -60,14 +61,16 @@ pub const LEADER_WALL_CLOCK: System = System {
                     "[if skew] By its own clock, the old leader still holds the lease. Both leaders run the job and \
                      issue the same numbers.",
                 ],
-                remedy: REMEDY,
+                remedy: FENCING_FIX,
                 variant: Some("leader"),
-                cost: COST,
+                cost: FENCING_COST,
             },
-            LATE,
+            LATE_WRITE,
         ],
     },
-    start: |node| start(node, Rules { fences: false, timer: Timer::WallClock, ..RULES }),
+    start: |node| {
+        start(node, SafetyRules { enforces_fencing: false, clock_kind: ClockKind::WallClock, ..CORRECT_RULES })
+    },
     ..LEADER
 };
 
@@ -76,12 +79,12 @@ pub const LEADER_DOUBLE_VOTE: System = System {
     name: "leader-double-vote",
     about: "`leader`, but votes are not persisted, so a restarted node can vote twice for one token",
     gives_up: "unique fencing tokens after voters restart",
-    claims: WEAKENED,
-    story: Story {
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
         mechanism: "A node becomes leader when a majority grants it a lease with a higher fencing token than the \
                     voters have seen. Voters keep their votes only in memory.",
         failures: &[Failure {
-            anomalies: BOTH_ACT,
+            anomalies: SPLIT_BRAIN_ANOMALIES,
             steps: &[
                 "A majority grants a token to one node, which becomes leader and runs the job.",
                 "[if crash] Enough voters are restarted that a majority no longer remembers the vote.",
@@ -93,6 +96,6 @@ pub const LEADER_DOUBLE_VOTE: System = System {
             cost: "One fsync per vote.",
         }],
     },
-    start: |node| start(node, Rules { remembers: false, ..RULES }),
+    start: |node| start(node, SafetyRules { persists_promises: false, ..CORRECT_RULES }),
     ..LEADER
 };

@@ -6,30 +6,30 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
 
-use super::{Link, Post};
+use super::{ConnectionId, Mailbox};
 use crate::net::json;
 
 /// The routes of a node.
-pub(super) fn router(mail: Post) -> Router {
+pub(super) fn router(mailbox: Mailbox) -> Router {
     Router::new()
-        .route("/mail", get(show))
+        .route("/mail", get(list_received))
         .route("/mail/{node}", post(send))
         .fallback(|| async { (StatusCode::NOT_FOUND, "oops") })
-        .with_state(mail)
+        .with_state(mailbox)
 }
 
 /// That it was handed to the link is all that is known.
-async fn send(State(mail): State<Post>, Path(node): Path<String>, letter: String) -> Response {
-    if node == *mail.me {
-        mail.letters.arrive(mail.me.clone(), Link::default(), letter);
-    } else if let Some(lane) = mail.lanes.get(node.as_str()) {
-        lane.send(letter);
+async fn send(State(mailbox): State<Mailbox>, Path(node): Path<String>, text: String) -> Response {
+    if node == *mailbox.node_id {
+        mailbox.inbox.deliver(mailbox.node_id.clone(), ConnectionId::default(), text);
+    } else if let Some(channel) = mailbox.channels.get(node.as_str()) {
+        channel.send(text);
     } else {
         return (StatusCode::UNPROCESSABLE_ENTITY, format!("there is no node `{node}`")).into_response();
     }
-    json::answer(&true)
+    json::response(&true)
 }
 
-async fn show(State(mail): State<Post>) -> Response {
-    json::answer(&mail.letters.all())
+async fn list_received(State(mailbox): State<Mailbox>) -> Response {
+    json::response(&mailbox.inbox.messages())
 }

@@ -1,19 +1,21 @@
 //! `mailbox`: messages between nodes with what a plain link promises, and no more.
 //!
-//! Messages of one node to another arrive in the order in which they were sent. They may not arrive at all, or twice, and
+//! Messages of one node to another arrive in the order in which they were sent. They may not arrive at all, or twice,
+//! and
 //! nothing is promised of messages of different pairs. Sources: the guarantees of signals between two Erlang processes
-//! (Erlang reference manual, processes, "delivery of signals"); FIFO channels, Lamport 1978; PRAM, Lipton and Sandberg 1988.
+//! (Erlang reference manual, processes, "delivery of signals"); FIFO channels, Lamport 1978; PRAM, Lipton and Sandberg
+//! 1988.
 //!
 //! | part | what it is |
 //! |---|---|
-//! | `lane` | the way from this node to one other |
-//! | `letters` | what has arrived |
+//! | `channel` | the way from this node to one other |
+//! | `inbox` | what has arrived |
 //! | [`api`], [`client`] | the HTTP interface, and the client for it |
 
 #[doc(hidden)]
 pub mod api;
-mod lane;
-mod letters;
+mod channel;
+mod inbox;
 
 #[doc(hidden)]
 pub use netsplit_runtime::clients::mailbox as client;
@@ -27,14 +29,14 @@ use serde::{Deserialize, Serialize};
 use crate::net::http;
 use crate::net::peers::{self, Peers};
 use crate::node::{Node, NodeFuture};
-use crate::system::story::{Failure, Story};
+use crate::system::description::{Failure, SystemDescription};
 use crate::system::{Claim, Level, Offer, System, minimum_without};
-use lane::{Delivery, Lane};
-use letters::Letters;
+use channel::{Delivery, PeerChannel};
+use inbox::Inbox;
 pub use netsplit_runtime::clients::mailbox::Letter;
 
 /// Everything but messages that are overtaken.
-const IN_ORDER: &[&str] = &minimum_without("reordering");
+const ORDER_PRESERVING_FAULTS: &[&str] = &minimum_without("reordering");
 
 /// The system: what a node sends to another arrives in order, if it arrives.
 pub const MAILBOX: System = System {
@@ -45,8 +47,8 @@ pub const MAILBOX: System = System {
     offers: &[Offer::Mail],
     redis: None,
     leads: false,
-    claims: &[Claim { level: Level::Fifo, under: IN_ORDER, weakened: false }],
-    story: Story {
+    claims: &[Claim { level: Level::Fifo, under: ORDER_PRESERVING_FAULTS, weakened: false }],
+    story: SystemDescription {
         mechanism: "A node sends each message once over its connection to the receiver, and reconnects if the \
                     connection breaks. After a reconnect, the receiver discards late messages from the old \
                     connection.",
@@ -70,8 +72,8 @@ pub const MAILBOX_RESEND: System = System {
     name: "mailbox-resend",
     about: "`mailbox`, but each message is retried until acknowledged, and later messages do not wait for it",
     gives_up: "FIFO order: a retried message can arrive after later messages, or arrive twice",
-    claims: &[Claim { level: Level::Fifo, under: IN_ORDER, weakened: true }],
-    story: Story {
+    claims: &[Claim { level: Level::Fifo, under: ORDER_PRESERVING_FAULTS, weakened: true }],
+    story: SystemDescription {
         mechanism: "A node sends each message independently and retries until the receiver acknowledges it.",
         failures: &[Failure {
             anomalies: &["reordered"],
@@ -92,16 +94,16 @@ pub const MAILBOX_RESEND: System = System {
 
 /// What nodes say to one another.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-enum Say {
+enum PeerMessage {
     /// Are you there?
     Beat,
     /// A message, and over which of the sender's connections it comes, all its incarnations together.
-    Mail { link: Link, letter: String },
+    Mail { link: ConnectionId, letter: String },
 }
 
 /// A connection of a sender: in which incarnation, and which one in that. A later one is greater.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-struct Link {
+struct ConnectionId {
     #[serde(rename = "life")]
     incarnation: u64,
     number: u64,
@@ -109,29 +111,30 @@ struct Link {
 
 /// A node; clones are the same.
 #[derive(Clone, Debug)]
-struct Post {
-    me: Arc<str>,
-    lanes: Arc<BTreeMap<Arc<str>, Lane>>,
-    letters: Letters,
+struct Mailbox {
+    node_id: Arc<str>,
+    channels: Arc<BTreeMap<Arc<str>, PeerChannel>>,
+    inbox: Inbox,
 }
 
 fn start(node: Node, delivery: Delivery) -> NodeFuture {
     Box::pin(async move {
         let incarnation = node.begin_incarnation("lives").await?;
-        let peers: Peers<Say, bool> = Peers::of(&node);
-        let lane = |peer: &Arc<str>| (peer.clone(), Lane::begin(peers.clone(), peer.clone(), incarnation, delivery));
-        let post = Post {
-            me: node.id.clone(),
-            lanes: Arc::new(node.peers.iter().map(lane).collect()),
-            letters: Letters::default(),
+        let peers: Peers<PeerMessage, bool> = Peers::new(&node);
+        let start_channel =
+            |peer: &Arc<str>| (peer.clone(), PeerChannel::start(peers.clone(), peer.clone(), incarnation, delivery));
+        let mailbox = Mailbox {
+            node_id: node.id.clone(),
+            channels: Arc::new(node.peers.iter().map(start_channel).collect()),
+            inbox: Inbox::default(),
         };
-        let letters = post.letters.clone();
-        let answer = move |from: Arc<str>, say: Say| {
-            if let Say::Mail { link, letter } = say {
-                letters.arrive(from, link, letter);
+        let inbox = mailbox.inbox.clone();
+        let handler = move |from: Arc<str>, message: PeerMessage| {
+            if let PeerMessage::Mail { link, letter } = message {
+                inbox.deliver(from, link, letter);
             }
             async { true }
         };
-        try_join(peers::serve(&node, answer), http::serve(&node.net, api::router(post))).await.map(|_| ())
+        try_join(peers::serve(&node, handler), http::serve(&node.net, api::router(mailbox))).await.map(|_| ())
     })
 }

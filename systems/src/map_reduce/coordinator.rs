@@ -8,14 +8,14 @@ use std::time::Duration;
 use futures::future::join_all;
 use serde::{Deserialize, Serialize};
 
-use super::words::{Counts, chunks, sum};
-use super::{DEADLINE, MAPPING, Machine, Reply, Request};
+use super::words::{Counts, split_into_chunks, sum_counts};
+use super::{MAP_TIMEOUT, MapReduceNode, REQUEST_TIMEOUT, Reply, Request};
 use crate::node::disk::{Disk, DiskError};
-use crate::node::journal::{BadJournal, Journal};
+use crate::node::journal::{Journal, JournalError};
 use crate::node::spawn;
 
 /// Between two looks at what the reducers hold.
-const PAUSE: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// What became of a job.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -30,7 +30,7 @@ pub(super) enum State {
 
 /// A record of the journal.
 #[derive(Debug, Serialize, Deserialize)]
-enum Record {
+enum JournalEntry {
     Submitted(String, String),
     Done(String, Counts),
 }
@@ -39,21 +39,21 @@ enum Record {
 #[derive(Clone, Debug)]
 pub(super) struct Coordinator {
     jobs: Arc<Mutex<BTreeMap<String, State>>>,
-    journal: Journal<Record>,
+    journal: Journal<JournalEntry>,
 }
 
 impl Coordinator {
     /// With the jobs of earlier incarnations that are not done, and their texts.
-    pub(super) fn open(disk: &Disk) -> Result<(Coordinator, BTreeMap<String, String>), BadJournal> {
+    pub(super) fn open(disk: &Disk) -> Result<(Coordinator, BTreeMap<String, String>), JournalError> {
         let (journal, records) = Journal::open(disk, "jobs")?;
         let (mut jobs, mut unfinished) = (BTreeMap::new(), BTreeMap::new());
         for record in records {
             match record {
-                Record::Submitted(job, text) => {
+                JournalEntry::Submitted(job, text) => {
                     jobs.insert(job.clone(), State::Running);
                     unfinished.insert(job, text);
                 }
-                Record::Done(job, counts) => {
+                JournalEntry::Done(job, counts) => {
                     unfinished.remove(&job);
                     jobs.insert(job, State::Done(counts));
                 }
@@ -67,7 +67,7 @@ impl Coordinator {
     }
 
     /// Appends a record, for whoever syncs next, and takes note of the state.
-    fn note(&self, job: &str, state: State, record: &Record) -> Result<(), DiskError> {
+    fn record_state(&self, job: &str, state: State, record: &JournalEntry) -> Result<(), DiskError> {
         self.journal.append(record)?;
         self.jobs().insert(job.to_owned(), state);
         Ok(())
@@ -78,64 +78,66 @@ impl Coordinator {
     }
 }
 
-impl Machine {
+impl MapReduceNode {
     /// Takes a job on, once; it is on disk when this returns.
     pub(super) async fn submit(&self, job: String, text: String) -> Result<(), DiskError> {
         if self.coordinator.state(&job) == State::Unknown {
-            let record = Record::Submitted(job.clone(), text.clone());
-            self.coordinator.note(&job, State::Running, &record)?;
-            spawn(self.clone().complete(job, text));
+            let record = JournalEntry::Submitted(job.clone(), text.clone());
+            self.coordinator.record_state(&job, State::Running, &record)?;
+            spawn(self.clone().run_job(job, text));
         }
         // A request that came twice is not to be answered before the first one's record is durable.
         self.coordinator.journal.sync().await
     }
 
     /// Has chunks mapped until every reducer holds all, and adds up.
-    pub(super) async fn complete(self, job: String, text: String) {
-        let chunks = chunks(&text);
+    pub(super) async fn run_job(self, job: String, text: String) {
+        let chunks = split_into_chunks(&text);
         let counts = loop {
-            let (missing, counts) = self.collect(&job, chunks.len()).await;
+            let (missing, counts) = self.poll_reducers(&job, chunks.len()).await;
             match counts {
                 Some(counts) if missing.is_empty() => break counts,
                 _ => {}
             }
-            join_all(missing.iter().map(|&chunk| self.have_mapped(&job, chunk, &chunks[chunk as usize]))).await;
-            tokio::time::sleep(PAUSE).await;
+            join_all(missing.iter().map(|&chunk| self.assign_chunk(&job, chunk, &chunks[chunk as usize]))).await;
+            tokio::time::sleep(POLL_INTERVAL).await;
         };
-        let record = Record::Done(job.clone(), counts.clone());
-        let mut kept = self.coordinator.journal.write(&record).await;
-        while let Err(error) = kept {
-            tracing::error!("{}: could not save the result of job {job}: {error}", self.me);
-            tokio::time::sleep(PAUSE).await;
-            kept = self.coordinator.journal.write(&record).await;
+        let record = JournalEntry::Done(job.clone(), counts.clone());
+        let mut write_result = self.coordinator.journal.write(&record).await;
+        while let Err(error) = write_result {
+            tracing::error!("{}: could not save the result of job {job}: {error}", self.node_id);
+            tokio::time::sleep(POLL_INTERVAL).await;
+            write_result = self.coordinator.journal.write(&record).await;
         }
         self.coordinator.jobs().insert(job, State::Done(counts));
     }
 
     /// The chunks that some reducer lacks, and the counts of all reducers, if all answered.
-    async fn collect(&self, job: &str, chunks: usize) -> (BTreeSet<u32>, Option<Counts>) {
+    async fn poll_reducers(&self, job: &str, chunk_count: usize) -> (BTreeSet<u32>, Option<Counts>) {
         let request = Request::Collect { job: job.to_owned() };
-        let held = join_all(self.everyone.iter().map(|reducer| self.ask(reducer, request.clone(), DEADLINE))).await;
-        let (mut missing, mut all) = (BTreeSet::new(), Some(Vec::new()));
-        for reply in held {
-            let Ok(Reply::Held(held, counts)) = reply else {
-                all = None;
+        let received =
+            join_all(self.all_nodes.iter().map(|reducer| self.send_request(reducer, request.clone(), REQUEST_TIMEOUT)))
+                .await;
+        let (mut missing, mut partial_counts) = (BTreeSet::new(), Some(Vec::new()));
+        for reply in received {
+            let Ok(Reply::Held(received, counts)) = reply else {
+                partial_counts = None;
                 continue;
             };
-            missing.extend((0..).take(chunks).filter(|chunk| !held.contains(chunk)));
-            all = all.map(|mut all| {
-                all.push(counts);
-                all
+            missing.extend((0..).take(chunk_count).filter(|chunk| !received.contains(chunk)));
+            partial_counts = partial_counts.map(|mut partial_counts| {
+                partial_counts.push(counts);
+                partial_counts
             });
         }
-        (missing, all.map(|all| sum(&all)))
+        (missing, partial_counts.map(|partial_counts| sum_counts(&partial_counts)))
     }
 
     /// Gives a chunk to one worker after another until one says that it is done.
-    async fn have_mapped(&self, job: &str, chunk: u32, text: &str) {
+    async fn assign_chunk(&self, job: &str, chunk: u32, text: &str) {
         let request = Request::Map { job: job.to_owned(), chunk, text: text.to_owned() };
-        for worker in self.everyone.iter().cycle().skip(chunk as usize).take(self.everyone.len()) {
-            if let Ok(Reply::Done) = self.ask(worker, request.clone(), MAPPING).await {
+        for worker in self.all_nodes.iter().cycle().skip(chunk as usize).take(self.all_nodes.len()) {
+            if let Ok(Reply::Done) = self.send_request(worker, request.clone(), MAP_TIMEOUT).await {
                 return;
             }
         }

@@ -35,10 +35,10 @@ use crate::net::http;
 use crate::net::peers::{self, Peers};
 use crate::node::monitor::InvariantMonitor;
 use crate::node::{Node, NodeFuture, spawn};
-use crate::system::story::{Failure, Story};
+use crate::system::description::{Failure, SystemDescription};
 use crate::system::{Claim, Level, MINIMUM, Offer, System};
 use coordinator::{Coordinator, State};
-use reducer::{Keyed, Reducer};
+use reducer::{DeliveryKey, Reducer};
 pub use words::Counts;
 
 /// The system: every count is exact.
@@ -51,13 +51,13 @@ pub const MAP_REDUCE: System = System {
     redis: None,
     leads: false,
     claims: &[Claim { level: Level::Linearizable, under: MINIMUM, weakened: false }],
-    story: Story {
+    story: SystemDescription {
         mechanism: "The coordinator stores the job on disk and assigns its chunks to workers. Workers resend their \
                     counts until the reducers acknowledge them, and each reducer keeps one result per chunk ID. When \
                     the reducers have every chunk, the coordinator adds up the totals.",
         failures: &[],
     },
-    start: |node| start(node, Keyed::ByChunk),
+    start: |node| start(node, DeliveryKey::ByChunk),
 };
 
 /// Weakened: a reducer adds up whatever it is delivered.
@@ -66,7 +66,7 @@ pub const MAP_REDUCE_NO_IDS: System = System {
     about: "`map-reduce` without deduplication: reducers add up every delivery",
     gives_up: "exact counts: a chunk that is delivered twice is counted twice",
     claims: &[Claim { level: Level::Linearizable, under: MINIMUM, weakened: true }],
-    story: Story {
+    story: SystemDescription {
         mechanism: "Workers resend their counts until a reducer acknowledges them. The reducer adds up every delivery \
                     and finishes when it has received as many deliveries as there are chunks.",
         failures: &[Failure {
@@ -82,15 +82,15 @@ pub const MAP_REDUCE_NO_IDS: System = System {
             cost: "Each reducer must remember which chunks it has received.",
         }],
     },
-    start: |node| start(node, Keyed::ByArrival),
+    start: |node| start(node, DeliveryKey::ByArrival),
     ..MAP_REDUCE
 };
 
 /// How long a node may take that another asks.
-const DEADLINE: Duration = Duration::from_millis(300);
+const REQUEST_TIMEOUT: Duration = Duration::from_millis(300);
 
 /// How long a worker may take: it delivers more than once.
-const MAPPING: Duration = Duration::from_secs(1);
+const MAP_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// What nodes ask one another.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -119,9 +119,9 @@ enum Reply {
 
 /// A node; clones are the same.
 #[derive(Clone, Debug)]
-struct Machine {
-    me: Arc<str>,
-    everyone: Arc<[Arc<str>]>,
+struct MapReduceNode {
+    node_id: Arc<str>,
+    all_nodes: Arc<[Arc<str>]>,
     peers: Peers<Request, Reply>,
     reducer: Reducer,
     coordinator: Coordinator,
@@ -129,24 +129,24 @@ struct Machine {
 }
 
 /// What others rely on that a coordinator's disk has, as the monitor names it.
-const JOB: &str = "job";
+const JOB_LABEL: &str = "job";
 
-impl Machine {
+impl MapReduceNode {
     /// Asks a node, which may be this one.
-    async fn ask(&self, other: &Arc<str>, request: Request, deadline: Duration) -> Result<Reply, CallError> {
-        if *other == self.me {
+    async fn send_request(&self, target: &Arc<str>, request: Request, timeout: Duration) -> Result<Reply, CallError> {
+        if *target == self.node_id {
             // A node that gives itself work goes through the same door as its peers.
-            return Ok(Box::pin(self.clone().answer(request)).await);
+            return Ok(Box::pin(self.clone().handle_request(request)).await);
         }
-        let submitted = if let Request::Submit { job, .. } = &request { Some(job.clone()) } else { None };
-        let reply = self.peers.ask(other, request, deadline).await?;
-        if let (Some(job), Reply::Done) = (submitted, &reply) {
-            self.monitor.rely(other, JOB, &job, (1, 0));
+        let submitted_job = if let Request::Submit { job, .. } = &request { Some(job.clone()) } else { None };
+        let reply = self.peers.request(target, request, timeout).await?;
+        if let (Some(job), Reply::Done) = (submitted_job, &reply) {
+            self.monitor.record_acknowledged(target, JOB_LABEL, &job, (1, 0));
         }
         Ok(reply)
     }
 
-    async fn answer(self, request: Request) -> Reply {
+    async fn handle_request(self, request: Request) -> Reply {
         match request {
             Request::Submit { job, text } => match self.submit(job, text).await {
                 Ok(()) => Reply::Done,
@@ -154,7 +154,7 @@ impl Machine {
             },
             Request::Ask { job } => Reply::State(self.coordinator.state(&job)),
             Request::Map { job, chunk, text } => {
-                self.map(job, chunk, &text).await;
+                self.map_chunk(job, chunk, &text).await;
                 Reply::Done
             }
             Request::Deliver { job, chunk, counts } => {
@@ -162,35 +162,36 @@ impl Machine {
                 Reply::Done
             }
             Request::Collect { job } => {
-                let (chunks, counts) = self.reducer.held(&job);
+                let (chunks, counts) = self.reducer.collect_counts(&job);
                 Reply::Held(chunks, counts)
             }
         }
     }
 
     /// The node that coordinates a job.
-    fn home(&self, job: &str) -> &Arc<str> {
-        &self.everyone[crc32fast::hash(job.as_bytes()) as usize % self.everyone.len()]
+    fn coordinator_for(&self, job: &str) -> &Arc<str> {
+        &self.all_nodes[crc32fast::hash(job.as_bytes()) as usize % self.all_nodes.len()]
     }
 }
 
-fn start(node: Node, keyed: Keyed) -> NodeFuture {
+fn start(node: Node, delivery_key: DeliveryKey) -> NodeFuture {
     Box::pin(async move {
         let (coordinator, unfinished) = Coordinator::open(&node.disk)?;
-        node.board.recover(&node.id, JOB, |job| (coordinator.state(job) != State::Unknown).then_some((1, 0)));
-        let machine = Machine {
-            me: node.id.clone(),
-            everyone: node.everyone().into(),
-            peers: Peers::of(&node),
-            reducer: Reducer::new(keyed),
+        node.board
+            .check_recovered(&node.id, JOB_LABEL, |job| (coordinator.state(job) != State::Unknown).then_some((1, 0)));
+        let local_node = MapReduceNode {
+            node_id: node.id.clone(),
+            all_nodes: node.all_nodes().into(),
+            peers: Peers::new(&node),
+            reducer: Reducer::new(delivery_key),
             coordinator,
             monitor: node.board.clone(),
         };
         for (job, text) in unfinished {
-            spawn(machine.clone().complete(job, text));
+            spawn(local_node.clone().run_job(job, text));
         }
-        let serving = machine.clone();
-        let answer = move |_, request| serving.clone().answer(request);
-        try_join(peers::serve(&node, answer), http::serve(&node.net, api::router(machine))).await.map(|_| ())
+        let handler_node = local_node.clone();
+        let handler = move |_, request| handler_node.clone().handle_request(request);
+        try_join(peers::serve(&node, handler), http::serve(&node.net, api::router(local_node))).await.map(|_| ())
     })
 }

@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use super::words::{Counts, sum};
+use super::words::{Counts, sum_counts};
 
 /// By what a delivery is distinguished from another.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Keyed {
+pub(super) enum DeliveryKey {
     /// By its chunk.
     ByChunk,
     /// By its place among all deliveries: each is another.
@@ -21,31 +21,31 @@ type Deliveries = BTreeMap<u32, Counts>;
 #[derive(Clone, Debug)]
 pub(super) struct Reducer {
     jobs: Arc<Mutex<BTreeMap<String, Deliveries>>>,
-    keyed: Keyed,
+    delivery_key: DeliveryKey,
 }
 
 impl Reducer {
-    pub(super) fn new(keyed: Keyed) -> Reducer {
-        Reducer { jobs: Arc::default(), keyed }
+    pub(super) fn new(delivery_key: DeliveryKey) -> Reducer {
+        Reducer { jobs: Arc::default(), delivery_key }
     }
 
     /// Takes what a worker counted in a chunk.
     pub(super) fn deliver(&self, job: &str, chunk: u32, counts: Counts) {
         let mut jobs = self.jobs();
         let deliveries = jobs.entry(job.to_owned()).or_default();
-        let key = match self.keyed {
-            Keyed::ByChunk => chunk,
+        let key = match self.delivery_key {
+            DeliveryKey::ByChunk => chunk,
             // Deliberate bug in `map-reduce-no-ids`.
-            Keyed::ByArrival => u32::try_from(deliveries.len()).unwrap_or(u32::MAX),
+            DeliveryKey::ByArrival => u32::try_from(deliveries.len()).unwrap_or(u32::MAX),
         };
         deliveries.insert(key, counts);
     }
 
     /// Which deliveries it has of a job, and what they come to.
-    pub(super) fn held(&self, job: &str) -> (BTreeSet<u32>, Counts) {
+    pub(super) fn collect_counts(&self, job: &str) -> (BTreeSet<u32>, Counts) {
         let jobs = self.jobs();
         let Some(deliveries) = jobs.get(job) else { return (BTreeSet::new(), Counts::new()) };
-        (deliveries.keys().copied().collect(), sum(deliveries.values()))
+        (deliveries.keys().copied().collect(), sum_counts(deliveries.values()))
     }
 
     fn jobs(&self) -> MutexGuard<'_, BTreeMap<String, Deliveries>> {
@@ -55,17 +55,17 @@ impl Reducer {
 
 #[cfg(test)]
 mod tests {
-    use super::{Keyed, Reducer};
-    use crate::map_reduce::words::count;
+    use super::{DeliveryKey, Reducer};
+    use crate::map_reduce::words::count_words;
 
     #[test]
-    fn what_comes_twice_counts_once_by_its_chunk_and_twice_by_its_arrival() {
-        for (keyed, counted) in [(Keyed::ByChunk, 3), (Keyed::ByArrival, 5)] {
-            let reducer = Reducer::new(keyed);
+    fn duplicate_delivery_counts_once_only_when_keyed_by_chunk() {
+        for (delivery_key, expected_count) in [(DeliveryKey::ByChunk, 3), (DeliveryKey::ByArrival, 5)] {
+            let reducer = Reducer::new(delivery_key);
             for (chunk, words) in [(0, "a a"), (1, "a"), (0, "a a")] {
-                reducer.deliver("job", chunk, count(words));
+                reducer.deliver("job", chunk, count_words(words));
             }
-            assert_eq!(reducer.held("job").1["a"], counted, "{keyed:?}");
+            assert_eq!(reducer.collect_counts("job").1["a"], expected_count, "{delivery_key:?}");
         }
     }
 }

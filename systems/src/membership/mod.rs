@@ -16,22 +16,24 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc;
 
+#[doc(hidden)]
+pub use crate::compat::in_membership::*;
 use crate::net::call::CallError;
 use crate::net::peers::{Message, Peers};
 use crate::node::spawn;
 
 /// Between two heartbeats to the same node.
-const INTERVAL: Duration = Duration::from_millis(100);
+const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(100);
 
 /// How long a node has to answer a heartbeat.
-pub const DEADLINE: Duration = Duration::from_millis(300);
+pub const HEARTBEAT_TIMEOUT: Duration = Duration::from_millis(300);
 
 /// A node is down when it has missed this many heartbeats in a row.
-const MISSES: u32 = 3;
+const MAX_MISSED_HEARTBEATS: u32 = 3;
 
 /// A heartbeat, and the answer to one.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Beat {
+pub struct Heartbeat {
     /// All nodes that the sender knows, itself among them.
     pub known: BTreeSet<Arc<str>>,
     /// Tells one incarnation of the sender from another.
@@ -54,108 +56,110 @@ pub struct Members(Arc<Mutex<View>>);
 
 #[derive(Debug)]
 struct View {
-    me: Arc<str>,
+    node_id: Arc<str>,
     incarnation: u64,
-    others: BTreeMap<Arc<str>, Other>,
-    monitor: mpsc::UnboundedSender<Event>,
+    peers: BTreeMap<Arc<str>, PeerStatus>,
+    event_sender: mpsc::UnboundedSender<Event>,
 }
 
 /// What is known of another node.
 #[derive(Debug, Default)]
-struct Other {
+struct PeerStatus {
     /// The incarnation that answers; `None` while it is down.
-    up: Option<u64>,
-    missed: u32,
+    live_incarnation: Option<u64>,
+    missed_heartbeats: u32,
 }
 
 impl Members {
     /// The view of a node that was just started, in this incarnation, and knows only `seed`; and what its monitor hears.
-    pub fn new(me: Arc<str>, incarnation: u64, seed: Arc<str>) -> (Members, mpsc::UnboundedReceiver<Event>) {
-        let (monitor, events) = mpsc::unbounded_channel();
-        let mut view = View { me, incarnation, others: BTreeMap::new(), monitor };
-        view.learn([seed]);
+    pub fn new(node_id: Arc<str>, incarnation: u64, seed: Arc<str>) -> (Members, mpsc::UnboundedReceiver<Event>) {
+        let (event_sender, events) = mpsc::unbounded_channel();
+        let mut view = View { node_id, incarnation, peers: BTreeMap::new(), event_sender };
+        view.add_peers([seed]);
         (Members(Arc::new(Mutex::new(view))), events)
     }
 
-    /// Beats to every node that is known, now or later; `ask` sends a beat and awaits the answer until [`DEADLINE`].
-    pub async fn watch<F, Fut>(self, ask: F)
+    /// Beats to every node that is known, now or later; `send_heartbeat` sends a beat and awaits the answer until
+    /// [`HEARTBEAT_TIMEOUT`].
+    pub async fn run_heartbeats<F, Fut>(self, send_heartbeat: F)
     where
-        F: Fn(Arc<str>, Beat) -> Fut + Clone + 'static,
-        Fut: Future<Output = Result<Beat, CallError>> + 'static,
+        F: Fn(Arc<str>, Heartbeat) -> Fut + Clone + 'static,
+        Fut: Future<Output = Result<Heartbeat, CallError>> + 'static,
     {
-        let mut watched = BTreeSet::new();
+        let mut monitored_peers = BTreeSet::new();
         loop {
-            for other in self.beat().known {
-                if other != self.view().me && watched.insert(other.clone()) {
-                    spawn(self.clone().beat_to(other, ask.clone()));
+            for peer in self.build_heartbeat().known {
+                if peer != self.view().node_id && monitored_peers.insert(peer.clone()) {
+                    spawn(self.clone().monitor_peer(peer, send_heartbeat.clone()));
                 }
             }
-            tokio::time::sleep(INTERVAL).await;
+            tokio::time::sleep(HEARTBEAT_INTERVAL).await;
         }
     }
 
-    async fn beat_to<F, Fut>(self, other: Arc<str>, ask: F)
+    async fn monitor_peer<F, Fut>(self, peer: Arc<str>, send_heartbeat: F)
     where
-        F: Fn(Arc<str>, Beat) -> Fut,
-        Fut: Future<Output = Result<Beat, CallError>>,
+        F: Fn(Arc<str>, Heartbeat) -> Fut,
+        Fut: Future<Output = Result<Heartbeat, CallError>>,
     {
         loop {
-            match ask(other.clone(), self.beat()).await {
-                Ok(answer) => self.view().answered(&other, answer),
-                Err(_) => self.view().missed(&other),
+            match send_heartbeat(peer.clone(), self.build_heartbeat()).await {
+                Ok(response) => self.view().record_response(&peer, response),
+                Err(_) => self.view().record_missed_heartbeat(&peer),
             }
-            tokio::time::sleep(INTERVAL).await;
+            tokio::time::sleep(HEARTBEAT_INTERVAL).await;
         }
     }
 
     /// The same through links whose requests hold a beat among others.
-    pub async fn watch_through<Q: Message, R: Message>(
+    pub async fn run_heartbeats_over<Q: Message, R: Message>(
         self,
         peers: Peers<Q, R>,
-        say: fn(Beat) -> Q,
-        understand: fn(R) -> Option<Beat>,
+        to_request: fn(Heartbeat) -> Q,
+        from_response: fn(R) -> Option<Heartbeat>,
     ) {
-        let ask = move |other: Arc<str>, beat: Beat| {
+        let send_heartbeat = move |peer: Arc<str>, heartbeat: Heartbeat| {
             let peers = peers.clone();
             async move {
-                let answer = peers.ask(&other, say(beat), DEADLINE).await?;
-                understand(answer).ok_or_else(|| CallError::Lost(format!("{other} does not answer a beat with one")))
+                let response = peers.request(&peer, to_request(heartbeat), HEARTBEAT_TIMEOUT).await?;
+                from_response(response)
+                    .ok_or_else(|| CallError::Lost(format!("{peer} does not answer a beat with one")))
             }
         };
-        self.watch(ask).await;
+        self.run_heartbeats(send_heartbeat).await;
     }
 
     /// Takes note of a beat from `from`, and answers it.
-    pub fn heard(&self, from: Arc<str>, beat: Beat) -> Beat {
-        self.view().learn(beat.known.into_iter().chain([from]));
-        self.beat()
+    pub fn handle_heartbeat(&self, from: Arc<str>, heartbeat: Heartbeat) -> Heartbeat {
+        self.view().add_peers(heartbeat.known.into_iter().chain([from]));
+        self.build_heartbeat()
     }
 
-    /// Whether `other` answered lately.
-    pub fn is_up(&self, other: &str) -> bool {
-        self.incarnation_of(other).is_some()
+    /// Whether `peer` answered lately.
+    pub fn is_up(&self, peer: &str) -> bool {
+        self.incarnation_of(peer).is_some()
     }
 
-    /// The incarnation of `other` that answered lately.
-    pub fn incarnation_of(&self, other: &str) -> Option<u64> {
-        self.view().others.get(other).and_then(|other| other.up)
+    /// The incarnation of `peer` that answered lately.
+    pub fn incarnation_of(&self, peer: &str) -> Option<u64> {
+        self.view().peers.get(peer).and_then(|peer| peer.live_incarnation)
     }
 
     /// The others that answered lately, in the order of their names.
-    pub fn up(&self) -> Vec<Arc<str>> {
+    pub fn live_peers(&self) -> Vec<Arc<str>> {
         let view = self.view();
-        view.others.iter().filter(|(_, other)| other.up.is_some()).map(|(name, _)| name.clone()).collect()
+        view.peers.iter().filter(|(_, peer)| peer.live_incarnation.is_some()).map(|(name, _)| name.clone()).collect()
     }
 
     /// All nodes that are known, itself among them.
-    pub fn known(&self) -> BTreeSet<Arc<str>> {
+    pub fn known_nodes(&self) -> BTreeSet<Arc<str>> {
         let view = self.view();
-        view.others.keys().chain([&view.me]).cloned().collect()
+        view.peers.keys().chain([&view.node_id]).cloned().collect()
     }
 
-    fn beat(&self) -> Beat {
-        let known = self.known();
-        Beat { known, incarnation: self.view().incarnation }
+    fn build_heartbeat(&self) -> Heartbeat {
+        let known_nodes = self.known_nodes();
+        Heartbeat { known: known_nodes, incarnation: self.view().incarnation }
     }
 
     fn view(&self) -> MutexGuard<'_, View> {
@@ -164,42 +168,42 @@ impl Members {
 }
 
 impl View {
-    fn learn(&mut self, names: impl IntoIterator<Item = Arc<str>>) {
+    fn add_peers(&mut self, names: impl IntoIterator<Item = Arc<str>>) {
         for name in names {
-            if name != self.me {
-                self.others.entry(name).or_default();
+            if name != self.node_id {
+                self.peers.entry(name).or_default();
             }
         }
     }
 
-    fn answered(&mut self, name: &Arc<str>, answer: Beat) {
-        self.learn(answer.known);
-        let other = self.others.entry(name.clone()).or_default();
-        other.missed = 0;
-        let before = other.up.replace(answer.incarnation);
-        if before.is_some_and(|incarnation| incarnation != answer.incarnation) {
-            self.tell(Event::Down(name.clone()));
+    fn record_response(&mut self, name: &Arc<str>, response: Heartbeat) {
+        self.add_peers(response.known);
+        let peer = self.peers.entry(name.clone()).or_default();
+        peer.missed_heartbeats = 0;
+        let previous_incarnation = peer.live_incarnation.replace(response.incarnation);
+        if previous_incarnation.is_some_and(|incarnation| incarnation != response.incarnation) {
+            self.emit_event(Event::Down(name.clone()));
         }
-        if before != Some(answer.incarnation) {
-            self.tell(Event::Up(name.clone()));
-        }
-    }
-
-    fn missed(&mut self, name: &Arc<str>) {
-        let Some(other) = self.others.get_mut(name) else { return };
-        other.missed += 1;
-        if other.missed >= MISSES && other.up.take().is_some() {
-            self.tell(Event::Down(name.clone()));
+        if previous_incarnation != Some(response.incarnation) {
+            self.emit_event(Event::Up(name.clone()));
         }
     }
 
-    fn tell(&self, event: Event) {
+    fn record_missed_heartbeat(&mut self, name: &Arc<str>) {
+        let Some(peer) = self.peers.get_mut(name) else { return };
+        peer.missed_heartbeats += 1;
+        if peer.missed_heartbeats >= MAX_MISSED_HEARTBEATS && peer.live_incarnation.take().is_some() {
+            self.emit_event(Event::Down(name.clone()));
+        }
+    }
+
+    fn emit_event(&self, event: Event) {
         match &event {
             Event::Up(node) => tracing::info!("marks {node} as up"),
             Event::Down(node) => tracing::info!("marks {node} as down"),
         }
         // A monitor that nobody listens to is no reason to stop beating.
-        let _unheard = self.monitor.send(event);
+        let _send_result = self.event_sender.send(event);
     }
 }
 
@@ -207,53 +211,53 @@ impl View {
 mod tests {
     use super::*;
 
-    fn beat(known: &[&str], incarnation: u64) -> Beat {
-        Beat { known: known.iter().map(|&name| name.into()).collect(), incarnation }
+    fn heartbeat(known_nodes: &[&str], incarnation: u64) -> Heartbeat {
+        Heartbeat { known: known_nodes.iter().map(|&name| name.into()).collect(), incarnation }
     }
 
-    fn joined() -> (Members, mpsc::UnboundedReceiver<Event>) {
+    fn new_members() -> (Members, mpsc::UnboundedReceiver<Event>) {
         Members::new("n3".into(), 1, "n1".into())
     }
 
     #[test]
-    fn whoever_joins_one_node_learns_of_all_that_it_knows() {
-        let (members, mut events) = joined();
-        members.view().answered(&"n1".into(), beat(&["n1", "n2"], 7));
-        assert_eq!(members.known().len(), 3);
-        assert_eq!(members.up(), [Arc::from("n1")]);
+    fn joining_node_discovers_peers_transitively() {
+        let (members, mut events) = new_members();
+        members.view().record_response(&"n1".into(), heartbeat(&["n1", "n2"], 7));
+        assert_eq!(members.known_nodes().len(), 3);
+        assert_eq!(members.live_peers(), [Arc::from("n1")]);
         assert_eq!(events.try_recv(), Ok(Event::Up("n1".into())));
-        assert_eq!(members.heard("n4".into(), beat(&["n4", "n5"], 1)).known.len(), 5);
+        assert_eq!(members.handle_heartbeat("n4".into(), heartbeat(&["n4", "n5"], 1)).known.len(), 5);
     }
 
     #[test]
-    fn a_node_is_down_when_it_missed_three_beats_in_a_row_and_up_again_with_the_next_answer() {
-        let (members, mut events) = joined();
+    fn peer_is_down_after_three_missed_heartbeats_and_up_after_a_response() {
+        let (members, mut events) = new_members();
         let n1: Arc<str> = "n1".into();
-        let answer = || members.view().answered(&n1, beat(&["n1"], 7));
-        answer();
+        let respond = || members.view().record_response(&n1, heartbeat(&["n1"], 7));
+        respond();
         for _ in 0..2 {
-            members.view().missed(&n1);
+            members.view().record_missed_heartbeat(&n1);
         }
-        answer();
+        respond();
         for _ in 0..2 {
-            members.view().missed(&n1);
+            members.view().record_missed_heartbeat(&n1);
         }
         assert!(members.is_up("n1"));
-        members.view().missed(&n1);
+        members.view().record_missed_heartbeat(&n1);
         assert!(!members.is_up("n1"));
-        answer();
-        let heard: Vec<Event> = std::iter::from_fn(|| events.try_recv().ok()).collect();
-        assert_eq!(heard, [Event::Up(n1.clone()), Event::Down(n1.clone()), Event::Up(n1.clone())]);
+        respond();
+        let received_events: Vec<Event> = std::iter::from_fn(|| events.try_recv().ok()).collect();
+        assert_eq!(received_events, [Event::Up(n1.clone()), Event::Down(n1.clone()), Event::Up(n1.clone())]);
     }
 
     #[test]
-    fn a_node_that_came_back_between_two_beats_is_told_from_one_that_stayed() {
-        let (members, mut events) = joined();
+    fn detects_a_restart_between_two_heartbeats() {
+        let (members, mut events) = new_members();
         let n1: Arc<str> = "n1".into();
         for incarnation in [7, 7, 8] {
-            members.view().answered(&n1, beat(&["n1"], incarnation));
+            members.view().record_response(&n1, heartbeat(&["n1"], incarnation));
         }
-        let heard: Vec<Event> = std::iter::from_fn(|| events.try_recv().ok()).collect();
-        assert_eq!(heard, [Event::Up(n1.clone()), Event::Down(n1.clone()), Event::Up(n1.clone())]);
+        let received_events: Vec<Event> = std::iter::from_fn(|| events.try_recv().ok()).collect();
+        assert_eq!(received_events, [Event::Up(n1.clone()), Event::Down(n1.clone()), Event::Up(n1.clone())]);
     }
 }

@@ -13,19 +13,19 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc;
 
-use crate::membership::{Beat, DEADLINE, Event, Members};
+use crate::membership::{Event, HEARTBEAT_TIMEOUT, Heartbeat, Members};
 use crate::net::peers::{Message, Peers};
-use crate::node::watched::{Follower, Watched};
+use crate::node::watched::{Subscriber, Watched};
 use crate::node::{Node, NodeError, spawn};
 
 /// What can be a node's part: plain data.
-pub(crate) trait Part: Message + Clone + Default + Sync + std::fmt::Debug {}
+pub(crate) trait RosterData: Message + Clone + Default + Sync + std::fmt::Debug {}
 
-impl<T: Message + Clone + Default + Sync + std::fmt::Debug> Part for T {}
+impl<T: Message + Clone + Default + Sync + std::fmt::Debug> RosterData for T {}
 
 /// A node's own part, as it tells it.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Told<T> {
+pub(crate) struct Announcement<T> {
     /// In which incarnation, counted from 1.
     #[serde(rename = "life")]
     incarnation: u64,
@@ -35,19 +35,19 @@ pub(crate) struct Told<T> {
 
 /// What nodes say to one another.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) enum Say<T> {
+pub(crate) enum RosterRequest<T> {
     /// Are you there?
-    Beat(Beat),
+    Beat(Heartbeat),
     /// This is what I have to say of myself.
-    Told(Told<T>),
+    Told(Announcement<T>),
     /// Is there a process of this name at your place?
     Call(String),
 }
 
 /// What they answer.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) enum Heard {
-    Beat(Beat),
+pub(crate) enum RosterResponse {
+    Beat(Heartbeat),
     Noted,
     /// The process, if it is there.
     Called(Option<String>),
@@ -55,136 +55,140 @@ pub(crate) enum Heard {
 
 /// Whether a node forgets what an earlier incarnation of another said.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Monitor {
+pub(crate) enum DeadNodePolicy {
     /// It shows what the incarnation says that answers now.
-    Removes,
+    Remove,
     /// It shows what any incarnation has said.
-    Keeps,
+    Keep,
 }
 
 /// The roster as one node has it; clones are the same.
 #[derive(Clone, Debug)]
 pub(crate) struct Roster<T> {
-    pub(crate) me: Arc<str>,
+    pub(crate) node_id: Arc<str>,
     state: Arc<Mutex<State<T>>>,
     members: Members,
-    pub(crate) peers: Peers<Say<T>, Heard>,
-    monitor: Monitor,
+    pub(crate) peers: Peers<RosterRequest<T>, RosterResponse>,
+    dead_node_policy: DeadNodePolicy,
     /// Set whenever what is shown may have changed.
-    shown_anew: Watched<()>,
+    change_signal: Watched<()>,
 }
 
 #[derive(Debug)]
 struct State<T> {
-    own: Told<T>,
-    others: BTreeMap<Arc<str>, Vec<Told<T>>>,
+    local: Announcement<T>,
+    peer_announcements: BTreeMap<Arc<str>, Vec<Announcement<T>>>,
     /// To whom the own part is being sent.
-    telling: BTreeSet<Arc<str>>,
+    announcing_to: BTreeSet<Arc<str>>,
 }
 
-impl<T: Part> Roster<T> {
+impl<T: RosterData> Roster<T> {
     /// Begins another incarnation, which is counted durably, and starts to look for the others.
-    pub(crate) async fn begin(node: &Node, monitor: Monitor) -> Result<Roster<T>, NodeError> {
+    pub(crate) async fn start(node: &Node, dead_node_policy: DeadNodePolicy) -> Result<Roster<T>, NodeError> {
         let incarnation = node.begin_incarnation("lives").await?;
-        let seed = node.everyone().swap_remove(0);
+        let seed = node.all_nodes().swap_remove(0);
         let (members, events) = Members::new(node.id.clone(), incarnation, seed);
-        let own = Told { incarnation, ..Told::default() };
-        let state = State { own, others: BTreeMap::new(), telling: BTreeSet::new() };
+        let local = Announcement { incarnation, ..Announcement::default() };
+        let state = State { local, peer_announcements: BTreeMap::new(), announcing_to: BTreeSet::new() };
         let roster = Roster {
-            me: node.id.clone(),
+            node_id: node.id.clone(),
             state: Arc::new(Mutex::new(state)),
             members,
-            peers: Peers::of(node),
-            monitor,
-            shown_anew: Watched::new(()),
+            peers: Peers::new(node),
+            dead_node_policy,
+            change_signal: Watched::new(()),
         };
-        let beat = |heard| if let Heard::Beat(beat) = heard { Some(beat) } else { None };
-        spawn(roster.members.clone().watch_through(roster.peers.clone(), Say::Beat, beat));
-        spawn(roster.clone().follow(events));
+        let extract_heartbeat = |response| {
+            if let RosterResponse::Beat(extract_heartbeat) = response { Some(extract_heartbeat) } else { None }
+        };
+        spawn(roster.members.clone().run_heartbeats_over(roster.peers.clone(), RosterRequest::Beat, extract_heartbeat));
+        spawn(roster.clone().handle_membership_events(events));
         Ok(roster)
     }
 
     /// Looks at the own part.
-    pub(crate) fn own<R>(&self, look: impl FnOnce(&T) -> R) -> R {
-        look(&self.state().own.part)
+    pub(crate) fn with_local<R>(&self, read: impl FnOnce(&T) -> R) -> R {
+        read(&self.state().local.part)
     }
 
     /// Changes the own part, and has everybody notified; returns what `change` returns.
-    pub(crate) fn change<R>(&self, change: impl FnOnce(&mut T) -> R) -> R {
-        let changed = {
+    pub(crate) fn update_local<R>(&self, change: impl FnOnce(&mut T) -> R) -> R {
+        let result = {
             let mut state = self.state();
-            state.own.version += 1;
-            change(&mut state.own.part)
+            state.local.version += 1;
+            change(&mut state.local.part)
         };
-        for other in self.members.up() {
-            spawn(self.clone().tell(other));
+        for peer in self.members.live_peers() {
+            spawn(self.clone().announce_to(peer));
         }
-        changed
+        result
     }
 
     /// What the others say that are to be shown, each with its node.
-    pub(crate) fn shown(&self) -> Vec<(Arc<str>, T)> {
+    pub(crate) fn visible_peer_states(&self) -> Vec<(Arc<str>, T)> {
         let state = self.state();
-        let is_shown = |node: &Arc<str>, announced: &Told<T>| {
+        let is_visible = |node: &Arc<str>, announcement: &Announcement<T>| {
             // Deliberate bug in `groups-no-monitor`.
-            self.monitor == Monitor::Keeps || self.members.incarnation_of(node) == Some(announced.incarnation)
+            self.dead_node_policy == DeadNodePolicy::Keep
+                || self.members.incarnation_of(node) == Some(announcement.incarnation)
         };
-        let all = state
-            .others
+        let announcements = state
+            .peer_announcements
             .iter()
-            .flat_map(|(node, incarnations)| incarnations.iter().map(move |announced| (node, announced)));
-        all.filter(|(node, announced)| is_shown(node, announced))
-            .map(|(node, announced)| (node.clone(), announced.part.clone()))
+            .flat_map(|(node, incarnations)| incarnations.iter().map(move |announcement| (node, announcement)));
+        announcements
+            .filter(|(node, announcement)| is_visible(node, announcement))
+            .map(|(node, announcement)| (node.clone(), announcement.part.clone()))
             .collect()
     }
 
     /// Changes whenever what is shown may have changed.
-    pub(crate) fn changes(&self) -> Follower<()> {
-        self.shown_anew.follow()
+    pub(crate) fn subscribe(&self) -> Subscriber<()> {
+        self.change_signal.subscribe()
     }
 
     /// Takes note of a beat, or of what `from` says.
-    pub(crate) fn heard(&self, from: Arc<str>, say: Say<T>) -> Heard {
-        match say {
-            Say::Beat(beat) => Heard::Beat(self.members.heard(from, beat)),
-            Say::Call(_) => Heard::Called(None),
-            Say::Told(announced) => {
-                self.state().note(from, announced, self.monitor);
-                self.changed();
-                Heard::Noted
+    pub(crate) fn handle_request(&self, from: Arc<str>, request: RosterRequest<T>) -> RosterResponse {
+        match request {
+            RosterRequest::Beat(heartbeat) => RosterResponse::Beat(self.members.handle_heartbeat(from, heartbeat)),
+            RosterRequest::Call(_) => RosterResponse::Called(None),
+            RosterRequest::Told(announcement) => {
+                self.state().store_announcement(from, announcement, self.dead_node_policy);
+                self.notify_subscribers();
+                RosterResponse::Noted
             }
         }
     }
 
     /// Whoever comes up is notified.
-    async fn follow(self, mut events: mpsc::UnboundedReceiver<Event>) {
+    async fn handle_membership_events(self, mut events: mpsc::UnboundedReceiver<Event>) {
         while let Some(event) = events.recv().await {
-            if let Event::Up(other) = event {
-                spawn(self.clone().tell(other));
+            if let Event::Up(peer) = event {
+                spawn(self.clone().announce_to(peer));
             }
-            self.changed();
+            self.notify_subscribers();
         }
     }
 
-    /// Tells `other` the own part until it has noted the present version, or is down: then its return is an event.
-    async fn tell(self, other: Arc<str>) {
-        if !self.state().telling.insert(other.clone()) {
+    /// Tells `peer` the own part until it has noted the present version, or is down: then its return is an event.
+    async fn announce_to(self, peer: Arc<str>) {
+        if !self.state().announcing_to.insert(peer.clone()) {
             return;
         }
-        while self.members.is_up(&other) {
-            let announced = self.state().own.clone();
-            let version = announced.version;
-            match self.peers.ask(&other, Say::Told(announced), DEADLINE).await {
-                Ok(Heard::Noted) if self.state().own.version == version => break,
+        while self.members.is_up(&peer) {
+            let announcement = self.state().local.clone();
+            let version = announcement.version;
+            match self.peers.request(&peer, RosterRequest::Told(announcement), HEARTBEAT_TIMEOUT).await {
+                Ok(RosterResponse::Noted) if self.state().local.version == version => break,
                 Ok(_) => {}
-                Err(_) => tokio::time::sleep(AGAIN).await,
+                Err(_) => tokio::time::sleep(RETRY_DELAY).await,
             }
         }
-        self.state().telling.remove(&other);
+        self.state().announcing_to.remove(&peer);
     }
 
-    fn changed(&self) {
-        self.shown_anew.set(());
+    fn notify_subscribers(&self) {
+        self.change_signal.set(());
     }
 
     fn state(&self) -> MutexGuard<'_, State<T>> {
@@ -193,43 +197,51 @@ impl<T: Part> Roster<T> {
 }
 
 /// How long a node waits before it tells again what was not noted.
-const AGAIN: Duration = Duration::from_millis(100);
+const RETRY_DELAY: Duration = Duration::from_millis(100);
 
 impl<T> State<T> {
     /// A later version of an incarnation takes the place of an earlier one, and a later incarnation that of an earlier one.
-    fn note(&mut self, from: Arc<str>, announced: Told<T>, monitor: Monitor) {
-        let incarnations = self.others.entry(from).or_default();
-        let is_old = |known: &Told<T>| (known.incarnation, known.version) >= (announced.incarnation, announced.version);
-        if incarnations.last().is_some_and(is_old) {
+    fn store_announcement(&mut self, from: Arc<str>, announcement: Announcement<T>, dead_node_policy: DeadNodePolicy) {
+        let incarnations = self.peer_announcements.entry(from).or_default();
+        let is_up_to_date = |existing: &Announcement<T>| {
+            (existing.incarnation, existing.version) >= (announcement.incarnation, announcement.version)
+        };
+        if incarnations.last().is_some_and(is_up_to_date) {
             return;
         }
-        incarnations.retain(|known| monitor == Monitor::Keeps && known.incarnation != announced.incarnation);
-        incarnations.push(announced);
+        incarnations.retain(|existing| {
+            dead_node_policy == DeadNodePolicy::Keep && existing.incarnation != announcement.incarnation
+        });
+        incarnations.push(announcement);
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{BTreeMap, BTreeSet, Monitor, State, Told};
+    use super::{Announcement, BTreeMap, BTreeSet, DeadNodePolicy, State};
 
-    fn shown(monitor: Monitor, announced: &[(u64, u64, char)]) -> String {
-        let mut state = State { own: Told::default(), others: BTreeMap::new(), telling: BTreeSet::new() };
+    fn stored_states(dead_node_policy: DeadNodePolicy, announced: &[(u64, u64, char)]) -> String {
+        let mut state = State {
+            local: Announcement::default(),
+            peer_announcements: BTreeMap::new(),
+            announcing_to: BTreeSet::new(),
+        };
         for &(incarnation, version, part) in announced {
-            state.note("n2".into(), Told { incarnation, version, part }, monitor);
+            state.store_announcement("n2".into(), Announcement { incarnation, version, part }, dead_node_policy);
         }
-        state.others["n2"].iter().map(|announced| announced.part).collect()
+        state.peer_announcements["n2"].iter().map(|announced| announced.part).collect()
     }
 
     #[test]
-    fn what_is_late_or_comes_twice_changes_nothing() {
-        assert_eq!(shown(Monitor::Removes, &[(1, 2, 'b'), (1, 1, 'a'), (1, 2, 'b')]), "b");
-        assert_eq!(shown(Monitor::Removes, &[(1, 9, 'a'), (2, 1, 'b'), (1, 10, 'c')]), "b");
+    fn ignores_late_and_duplicate_announcements() {
+        assert_eq!(stored_states(DeadNodePolicy::Remove, &[(1, 2, 'b'), (1, 1, 'a'), (1, 2, 'b')]), "b");
+        assert_eq!(stored_states(DeadNodePolicy::Remove, &[(1, 9, 'a'), (2, 1, 'b'), (1, 10, 'c')]), "b");
     }
 
     #[test]
-    fn a_new_life_takes_the_place_of_the_old_one_unless_nobody_removes_the_dead() {
-        let announced = [(1, 1, 'a'), (1, 2, 'b'), (2, 1, 'c')];
-        assert_eq!(shown(Monitor::Removes, &announced), "c");
-        assert_eq!(shown(Monitor::Keeps, &announced), "bc");
+    fn new_incarnation_replaces_the_old_unless_dead_nodes_are_kept() {
+        let announcements = [(1, 1, 'a'), (1, 2, 'b'), (2, 1, 'c')];
+        assert_eq!(stored_states(DeadNodePolicy::Remove, &announcements), "c");
+        assert_eq!(stored_states(DeadNodePolicy::Keep, &announcements), "bc");
     }
 }

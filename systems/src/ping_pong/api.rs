@@ -10,8 +10,8 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
 use futures::future::join_all;
 
-use super::{Pinger, Question, Reply};
-use crate::membership::DEADLINE;
+use super::{Pinger, Reply, Request};
+use crate::membership::HEARTBEAT_TIMEOUT;
 use crate::net::call::Unavailable;
 use crate::net::json;
 use crate::node::disk::DiskError;
@@ -30,11 +30,11 @@ pub(super) fn router(pinger: Pinger) -> Router {
 
 /// The new count, after this node's own consumer has it; everybody else is notified on the way.
 async fn ping(State(pinger): State<Pinger>) -> Response {
-    let counted = counted(&pinger).await;
-    for other in pinger.members.up() {
-        spawn(pinger.clone().tell(other));
+    let result = record_ping(&pinger).await;
+    for peer in pinger.members.live_peers() {
+        spawn(pinger.clone().send_count(peer));
     }
-    match counted {
+    match result {
         Ok(count) => count.to_string().into_response(),
         // A disk that failed may have kept the count all the same.
         Err(error) => Unavailable::MayTakeEffect(error.to_string()).into_response(),
@@ -42,9 +42,9 @@ async fn ping(State(pinger): State<Pinger>) -> Response {
 }
 
 /// The new count, durable, and noted by this node's own consumer.
-async fn counted(pinger: &Pinger) -> Result<u64, DiskError> {
+async fn record_ping(pinger: &Pinger) -> Result<u64, DiskError> {
     let count = pinger.producer.ping().await?;
-    pinger.consumer.note(&pinger.me, count).await?;
+    pinger.consumer.record_count(&pinger.node_id, count).await?;
     Ok(count)
 }
 
@@ -58,17 +58,17 @@ async fn count(State(pinger): State<Pinger>, Path(producer): Path<String>) -> St
 
 /// The total of every consumer, asked for now; `null` for one that does not answer.
 async fn counts(State(pinger): State<Pinger>) -> Response {
-    let asked = pinger.members.known().into_iter().map(|other| total_of(pinger.clone(), other));
-    let totals: BTreeMap<Arc<str>, Option<u64>> = join_all(asked).await.into_iter().collect();
-    json::answer(&totals)
+    let requests = pinger.members.known_nodes().into_iter().map(|peer| fetch_total(pinger.clone(), peer));
+    let totals: BTreeMap<Arc<str>, Option<u64>> = join_all(requests).await.into_iter().collect();
+    json::response(&totals)
 }
 
-async fn total_of(pinger: Pinger, other: Arc<str>) -> (Arc<str>, Option<u64>) {
-    if other == pinger.me {
-        return (other, Some(pinger.consumer.total()));
+async fn fetch_total(pinger: Pinger, peer: Arc<str>) -> (Arc<str>, Option<u64>) {
+    if peer == pinger.node_id {
+        return (peer, Some(pinger.consumer.total()));
     }
-    match pinger.peers.ask(&other, Question::AskTotal, DEADLINE).await {
-        Ok(Reply::Number(total)) => (other, Some(total)),
-        _ => (other, None),
+    match pinger.peers.request(&peer, Request::AskTotal, HEARTBEAT_TIMEOUT).await {
+        Ok(Reply::Number(total)) => (peer, Some(total)),
+        _ => (peer, None),
     }
 }

@@ -25,12 +25,12 @@ use rand::Rng;
 use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc;
 
-use crate::membership::{Beat, DEADLINE, Event, Members};
+use crate::membership::{Event, HEARTBEAT_TIMEOUT, Heartbeat, Members};
 use crate::net::http;
 use crate::net::peers::{self, Peers};
 use crate::node::monitor::InvariantMonitor;
 use crate::node::{Node, NodeError, NodeFuture, spawn};
-use crate::system::story::{Failure, Story};
+use crate::system::description::{Failure, SystemDescription};
 use crate::system::{Claim, Level, MINIMUM, Offer, System};
 use consumer::Consumer;
 use producer::Producer;
@@ -45,20 +45,20 @@ pub const PING_PONG: System = System {
     redis: None,
     leads: false,
     claims: &[Claim { level: Level::Eventual, under: MINIMUM, weakened: false }],
-    story: Story {
+    story: SystemDescription {
         mechanism: "Each node has a producer and a consumer. The producer stores its ping count on disk and \
                     broadcasts the total. The consumer keeps the highest count from each producer, which makes it a \
                     grow-only counter. Counts are exchanged again whenever a node starts or reconnects.",
         failures: &[],
     },
-    start: |node| start(node, Durable { producer: true, consumer: false }),
+    start: |node| start(node, Durability { producer: true, consumer: false }),
 };
 
 /// The same with consumers that keep their counts on disk.
 pub const PING_PONG_DURABLE: System = System {
     name: "ping-pong-durable",
     about: "`ping-pong`, but consumers also store their counts on disk",
-    start: |node| start(node, Durable { producer: true, consumer: true }),
+    start: |node| start(node, Durability { producer: true, consumer: true }),
     ..PING_PONG
 };
 
@@ -68,7 +68,7 @@ pub const PING_PONG_VOLATILE: System = System {
     about: "`ping-pong`, but producers keep their counts only in memory",
     gives_up: "durability: a producer loses its count when it crashes",
     claims: &[Claim { level: Level::Eventual, under: MINIMUM, weakened: true }],
-    story: Story {
+    story: SystemDescription {
         mechanism: "Each producer counts its pings in memory and broadcasts the total. Each consumer keeps the \
                     highest count from each producer.",
         failures: &[Failure {
@@ -83,22 +83,22 @@ pub const PING_PONG_VOLATILE: System = System {
             cost: "One fsync per ping.",
         }],
     },
-    start: |node| start(node, Durable { producer: false, consumer: false }),
+    start: |node| start(node, Durability { producer: false, consumer: false }),
     ..PING_PONG
 };
 
 /// What survives a crash.
 #[derive(Clone, Copy, Debug)]
-struct Durable {
+struct Durability {
     producer: bool,
     consumer: bool,
 }
 
 /// What nodes ask one another.
 #[derive(Debug, Serialize, Deserialize)]
-enum Question {
+enum Request {
     /// Are you there?
-    Beat(Beat),
+    Beat(Heartbeat),
     /// My producer has sent so many pings.
     Count(u64),
     /// How many pings has your producer sent?
@@ -110,7 +110,7 @@ enum Question {
 /// What they answer.
 #[derive(Debug, Serialize, Deserialize)]
 enum Reply {
-    Beat(Beat),
+    Beat(Heartbeat),
     Noted,
     Refused,
     Number(u64),
@@ -119,35 +119,36 @@ enum Reply {
 /// A node: its two halves and whom it knows.
 #[derive(Clone, Debug)]
 struct Pinger {
-    me: Arc<str>,
+    node_id: Arc<str>,
     producer: Producer,
     consumer: Consumer,
     members: Members,
-    peers: Peers<Question, Reply>,
+    peers: Peers<Request, Reply>,
     monitor: InvariantMonitor,
 }
 
 /// What others rely on that a node's disk has, as the monitor names it.
-const PINGS: &str = "ping count";
+const PING_COUNT_LABEL: &str = "ping count";
 
-fn start(mut node: Node, durable: Durable) -> NodeFuture {
+fn start(mut node: Node, durability: Durability) -> NodeFuture {
     Box::pin(async move {
-        let seed = node.everyone().swap_remove(0);
+        let seed = node.all_nodes().swap_remove(0);
         let (members, events) = Members::new(node.id.clone(), node.rng.random(), seed);
         let pinger = Pinger {
-            me: node.id.clone(),
-            producer: Producer::open(&node.disk, durable.producer)?,
-            consumer: Consumer::open(&node.disk, durable.consumer)?,
+            node_id: node.id.clone(),
+            producer: Producer::open(&node.disk, durability.producer)?,
+            consumer: Consumer::open(&node.disk, durability.consumer)?,
             members,
-            peers: Peers::of(&node),
+            peers: Peers::new(&node),
             monitor: node.board.clone(),
         };
-        node.board.recover(&node.id, PINGS, |_| Some((pinger.producer.count(), 0)));
+        node.board.check_recovered(&node.id, PING_COUNT_LABEL, |_| Some((pinger.producer.count(), 0)));
         // Its own producer is one of those that a consumer asks when it starts.
-        pinger.consumer.note(&pinger.me, pinger.producer.count()).await?;
-        let beat = |reply| if let Reply::Beat(beat) = reply { Some(beat) } else { None };
-        spawn(pinger.members.clone().watch_through(pinger.peers.clone(), Question::Beat, beat));
-        spawn(pinger.clone().monitor(events));
+        pinger.consumer.record_count(&pinger.node_id, pinger.producer.count()).await?;
+        let extract_heartbeat =
+            |reply| if let Reply::Beat(extract_heartbeat) = reply { Some(extract_heartbeat) } else { None };
+        spawn(pinger.members.clone().run_heartbeats_over(pinger.peers.clone(), Request::Beat, extract_heartbeat));
+        spawn(pinger.clone().handle_membership_events(events));
         try_join(pinger.clone().serve(&node), http::serve(&node.net, api::router(pinger))).await.map(|_| ())
     })
 }
@@ -155,63 +156,63 @@ fn start(mut node: Node, durable: Durable) -> NodeFuture {
 impl Pinger {
     /// Answers the peers.
     async fn serve(self, node: &Node) -> Result<(), NodeError> {
-        let answer = move |from: Arc<str>, question: Question| {
+        let handler = move |from: Arc<str>, request: Request| {
             let pinger = self.clone();
-            if let Question::Count(count) = question {
-                pinger.monitor.rely(&from, PINGS, "", (count, 0));
+            if let Request::Count(count) = request {
+                pinger.monitor.record_acknowledged(&from, PING_COUNT_LABEL, "", (count, 0));
             }
             async move {
-                match question {
-                    Question::Beat(beat) => Reply::Beat(pinger.members.heard(from, beat)),
-                    Question::Count(count) => match pinger.consumer.note(&from, count).await {
+                match request {
+                    Request::Beat(heartbeat) => Reply::Beat(pinger.members.handle_heartbeat(from, heartbeat)),
+                    Request::Count(count) => match pinger.consumer.record_count(&from, count).await {
                         Ok(()) => Reply::Noted,
                         Err(_) => Reply::Refused,
                     },
-                    Question::AskCount => Reply::Number(pinger.producer.count()),
-                    Question::AskTotal => Reply::Number(pinger.consumer.total()),
+                    Request::AskCount => Reply::Number(pinger.producer.count()),
+                    Request::AskTotal => Reply::Number(pinger.consumer.total()),
                 }
             }
         };
-        peers::serve(node, answer).await
+        peers::serve(node, handler).await
     }
 
     /// Whoever comes up is sent this node's count, and asked for its own.
-    async fn monitor(self, mut events: mpsc::UnboundedReceiver<Event>) {
+    async fn handle_membership_events(self, mut events: mpsc::UnboundedReceiver<Event>) {
         while let Some(event) = events.recv().await {
-            if let Event::Up(other) = event {
-                spawn(self.clone().tell(other.clone()));
-                spawn(self.clone().learn(other));
+            if let Event::Up(peer) = event {
+                spawn(self.clone().send_count(peer.clone()));
+                spawn(self.clone().fetch_count(peer));
             }
         }
     }
 
-    /// Sends this producer's count to `other` until it is noted or the node is down; then its return is an event.
-    async fn tell(self, other: Arc<str>) {
-        if !self.producer.begin_telling(&other) {
+    /// Sends this producer's count to `peer` until it is noted or the node is down; then its return is an event.
+    async fn send_count(self, peer: Arc<str>) {
+        if !self.producer.try_begin_send(&peer) {
             return;
         }
-        while self.members.is_up(&other) {
+        while self.members.is_up(&peer) {
             let count = self.producer.count();
-            let noted = self.peers.ask(&other, Question::Count(count), DEADLINE).await;
-            match noted {
+            let response = self.peers.request(&peer, Request::Count(count), HEARTBEAT_TIMEOUT).await;
+            match response {
                 Ok(Reply::Noted) if self.producer.count() == count => break,
                 Ok(_) => {}
-                Err(_) => tokio::time::sleep(DEADLINE / 3).await,
+                Err(_) => tokio::time::sleep(HEARTBEAT_TIMEOUT / 3).await,
             }
         }
-        self.producer.end_telling(&other);
+        self.producer.end_send(&peer);
     }
 
-    /// Asks the producer of `other` for its count until it answers or the node is down.
-    async fn learn(self, other: Arc<str>) {
-        while self.members.is_up(&other) {
-            if let Ok(Reply::Number(count)) = self.peers.ask(&other, Question::AskCount, DEADLINE).await {
-                if let Err(error) = self.consumer.note(&other, count).await {
-                    tracing::warn!("{}: could not save the ping count of {other}: {error}", self.me);
+    /// Asks the producer of `peer` for its count until it answers or the node is down.
+    async fn fetch_count(self, peer: Arc<str>) {
+        while self.members.is_up(&peer) {
+            if let Ok(Reply::Number(count)) = self.peers.request(&peer, Request::AskCount, HEARTBEAT_TIMEOUT).await {
+                if let Err(error) = self.consumer.record_count(&peer, count).await {
+                    tracing::warn!("{}: could not save the ping count of {peer}: {error}", self.node_id);
                 }
                 return;
             }
-            tokio::time::sleep(DEADLINE / 3).await;
+            tokio::time::sleep(HEARTBEAT_TIMEOUT / 3).await;
         }
     }
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use crate::node::disk::{Disk, DiskError};
-use crate::node::journal::{BadJournal, Journal};
+use crate::node::journal::{Journal, JournalError};
 
 /// The producer; clones are the same.
 #[derive(Clone, Debug)]
@@ -17,57 +17,57 @@ pub(super) struct Producer {
 #[derive(Debug, Default)]
 struct State {
     /// The pings so far; the last of them may not be durable yet.
-    counted: u64,
+    appended_count: u64,
     /// Those that others may hear of.
-    count: u64,
+    published_count: u64,
     /// To whom the count is being sent.
-    telling: BTreeSet<Arc<str>>,
+    sending_to: BTreeSet<Arc<str>>,
 }
 
 impl Producer {
     /// Counts on from what the disk kept, if it keeps anything.
-    pub(super) fn open(disk: &Disk, durable: bool) -> Result<Producer, BadJournal> {
+    pub(super) fn open(disk: &Disk, durable: bool) -> Result<Producer, JournalError> {
         let (journal, counts) = Journal::open(disk, "producer")?;
         let count = counts.last().copied().unwrap_or_default();
         journal.rewrite([&count])?;
-        let state = State { counted: count, count, ..State::default() };
+        let state = State { appended_count: count, published_count: count, ..State::default() };
         // Deliberate bug in `ping-pong-volatile`.
         Ok(Producer { state: Arc::new(Mutex::new(state)), journal: durable.then_some(journal) })
     }
 
     pub(super) fn count(&self) -> u64 {
-        self.state().count
+        self.state().published_count
     }
 
     /// Counts a ping, durably before anybody can hear of it: a count that was sent must never be sent for another ping.
     pub(super) async fn ping(&self) -> Result<u64, DiskError> {
-        let counted = self.counted()?;
+        let new_count = self.append_ping()?;
         if let Some(journal) = &self.journal {
             journal.sync().await?;
         }
         let mut state = self.state();
-        state.count = state.count.max(counted);
-        Ok(counted)
+        state.published_count = state.published_count.max(new_count);
+        Ok(new_count)
     }
 
     /// The number of the next ping, appended to the journal.
-    fn counted(&self) -> Result<u64, DiskError> {
+    fn append_ping(&self) -> Result<u64, DiskError> {
         let mut state = self.state();
-        let counted = state.counted + 1;
+        let new_count = state.appended_count + 1;
         if let Some(journal) = &self.journal {
-            journal.append(&counted)?;
+            journal.append(&new_count)?;
         }
-        state.counted = counted;
-        Ok(counted)
+        state.appended_count = new_count;
+        Ok(new_count)
     }
 
-    /// Whether it is to be sent to `other` now; whoever is already doing so sees a new count by itself.
-    pub(super) fn begin_telling(&self, other: &Arc<str>) -> bool {
-        self.state().telling.insert(other.clone())
+    /// Whether it is to be sent to `peer` now; whoever is already doing so sees a new count by itself.
+    pub(super) fn try_begin_send(&self, peer: &Arc<str>) -> bool {
+        self.state().sending_to.insert(peer.clone())
     }
 
-    pub(super) fn end_telling(&self, other: &Arc<str>) {
-        self.state().telling.remove(other);
+    pub(super) fn end_send(&self, peer: &Arc<str>) {
+        self.state().sending_to.remove(peer);
     }
 
     fn state(&self) -> MutexGuard<'_, State> {

@@ -13,19 +13,19 @@ use crate::net::Net;
 use crate::net::conditions::Conditions;
 use crate::net::http::Client;
 use crate::node::disk::SimulatedDisk;
-use crate::shortener::Answer;
+use crate::shortener::WriteResult;
 use crate::shortener::client::LinkClient;
-use crate::test_cluster::{Cluster, alone};
+use crate::test_cluster::{Cluster, standalone_node};
 
-const ONE: &str = "https://example.com/1";
-const TWO: &str = "https://example.com/2";
+const FIRST_URL: &str = "https://example.com/1";
+const SECOND_URL: &str = "https://example.com/2";
 
-fn cluster(size: usize, rules: Rules) -> Cluster {
+fn start_cluster(size: usize, rules: Rules) -> Cluster {
     Cluster::start(size, move |node| node::start(node, rules))
 }
 
 /// A client, once there has been time for an election.
-async fn client(net: Net) -> Client {
+async fn client_after_election(net: Net) -> Client {
     tokio::time::sleep(Duration::from_secs(1)).await;
     Client::new(net, Duration::from_secs(1))
 }
@@ -41,19 +41,19 @@ async fn post(client: &mut Client, node: &Arc<str>, path: &str, body: &'static s
 }
 
 #[test]
-fn any_node_serves_the_whole_interface() {
-    cluster(3, Rules::ALL).ask(|net| async move {
-        let mut http = client(net).await;
+fn every_node_serves_the_whole_api() {
+    start_cluster(3, Rules::ALL).run_client(|net| async move {
+        let mut http = client_after_election(net).await;
         let mut links = LinkClient::new(&mut http);
-        assert_eq!(links.claim(&node(1), "a", ONE).await, Ok(Answer::Done));
-        assert_eq!(links.claim(&node(2), "a", ONE).await, Ok(Answer::Refused(Some(ONE.into()))));
-        assert_eq!(links.retarget(&node(3), "missing", TWO).await, Ok(Answer::Absent));
-        assert_eq!(links.compare_and_set(&node(2), "a", ONE, TWO).await, Ok(Answer::Done));
+        assert_eq!(links.claim(&node(1), "a", FIRST_URL).await, Ok(WriteResult::Done));
+        assert_eq!(links.claim(&node(2), "a", FIRST_URL).await, Ok(WriteResult::Refused(Some(FIRST_URL.into()))));
+        assert_eq!(links.retarget(&node(3), "missing", SECOND_URL).await, Ok(WriteResult::Absent));
+        assert_eq!(links.compare_and_set(&node(2), "a", FIRST_URL, SECOND_URL).await, Ok(WriteResult::Done));
         for number in 1..=3 {
-            assert_eq!(links.follow(&node(number), "a").await, Ok(Some(TWO.into())));
+            assert_eq!(links.follow(&node(number), "a").await, Ok(Some(SECOND_URL.into())));
         }
         assert_eq!(links.redirects(&node(1), "a").await, Ok(3));
-        assert_eq!(links.delete(&node(1), "a").await, Ok(Answer::Done));
+        assert_eq!(links.delete(&node(1), "a").await, Ok(WriteResult::Done));
         assert_eq!(links.follow(&node(3), "a").await, Ok(None));
 
         let n2 = node(2);
@@ -69,69 +69,69 @@ fn any_node_serves_the_whole_interface() {
 }
 
 #[test]
-fn every_redirect_is_counted_once_however_often_its_frames_arrive() {
-    let mut cluster = cluster(3, Rules::ALL);
-    let impaired =
+fn redirects_are_counted_once_despite_duplicated_frames() {
+    let mut cluster = start_cluster(3, Rules::ALL);
+    let faulty_conditions =
         Conditions { duplication_permille: 300, reordering_permille: 200, loss_permille: 20, ..Conditions::default() };
     for from in ["n1", "n2", "n3"] {
         for to in ["n1", "n2", "n3"] {
-            cluster.links.set(from, to, impaired);
+            cluster.links.set(from, to, faulty_conditions);
         }
     }
-    let (followed, unknown, counted) = cluster.ask(|net| async move {
-        let mut http = client(net).await;
+    let (ok_count, unknown_count, redirect_count) = cluster.run_client(|net| async move {
+        let mut http = client_after_election(net).await;
         let mut links = LinkClient::new(&mut http);
-        while links.claim(&node(1), "a", ONE).await.is_err() {}
-        let (mut followed, mut unknown) = (0, 0);
-        for at in 0..60 {
-            match links.follow(&node(at % 3 + 1), "a").await {
-                Ok(_) => followed += 1,
-                Err(_) => unknown += 1,
+        while links.claim(&node(1), "a", FIRST_URL).await.is_err() {}
+        let (mut ok_count, mut unknown_count) = (0, 0);
+        for index in 0..60 {
+            match links.follow(&node(index % 3 + 1), "a").await {
+                Ok(_) => ok_count += 1,
+                Err(_) => unknown_count += 1,
             }
         }
         loop {
-            if let Ok(counted) = links.redirects(&node(2), "a").await {
-                return (followed, unknown, counted);
+            if let Ok(redirect_count) = links.redirects(&node(2), "a").await {
+                return (ok_count, unknown_count, redirect_count);
             }
         }
     });
-    assert!(followed > 30, "only {followed} of 60 requests succeeded");
+    assert!(ok_count > 30, "only {ok_count} of 60 requests succeeded");
     assert!(
-        (followed..=followed + unknown).contains(&counted),
-        "the counter shows {counted} after {followed} successful redirects"
+        (ok_count..=ok_count + unknown_count).contains(&redirect_count),
+        "the counter shows {redirect_count} after {ok_count} successful redirects"
     );
 }
 
 #[test]
-fn a_minority_says_that_nothing_was_done() {
-    let mut cluster = cluster(3, Rules::ALL);
+fn minority_rejects_writes_as_having_no_effect() {
+    let mut cluster = start_cluster(3, Rules::ALL);
     cluster.sim.crash("n2");
     cluster.sim.crash("n3");
-    let answer = cluster.ask(|net| async move {
-        let mut http = client(net).await;
-        LinkClient::new(&mut http).claim(&node(1), "a", ONE).await
+    let response = cluster.run_client(|net| async move {
+        let mut http = client_after_election(net).await;
+        LinkClient::new(&mut http).claim(&node(1), "a", FIRST_URL).await
     });
-    let reason = answer.expect_err("there is no majority").to_string();
+    let reason = response.expect_err("there is no majority").to_string();
     assert!(reason.starts_with("refused: 503") && reason.contains("no effect"), "{reason}");
 }
 
 /// What `n1` shows of a link that was acknowledged 300 ms before all nodes lost power.
-fn after_power_loss(rules: Rules) -> Option<String> {
-    let mut cluster = cluster(3, rules);
-    let asking = |net: Net| async move {
-        let mut http = client(net).await;
+fn read_after_power_loss(rules: Rules) -> Option<String> {
+    let mut cluster = start_cluster(3, rules);
+    let client_task = |net: Net| async move {
+        let mut http = client_after_election(net).await;
         let mut links = LinkClient::new(&mut http);
-        assert_eq!(links.claim(&node(1), "a", ONE).await, Ok(Answer::Done));
+        assert_eq!(links.claim(&node(1), "a", FIRST_URL).await, Ok(WriteResult::Done));
         tokio::time::sleep(Duration::from_secs(4)).await;
         links
             .follow(&node(1), "a")
             .await
             .unwrap_or_else(|error| panic!("no response after power was restored: {error}"))
     };
-    let mut lost = false;
-    cluster.drive(asking, |cluster, now_ms| {
-        if now_ms >= 1400 && !lost {
-            lost = true;
+    let mut has_lost_power = false;
+    cluster.run_client_with_hook(client_task, |cluster, now_ms| {
+        if now_ms >= 1400 && !has_lost_power {
+            has_lost_power = true;
             for name in ["n1", "n2", "n3"] {
                 cluster.sim.crash(name);
                 cluster.disks[name].lose_unsynced();
@@ -144,20 +144,21 @@ fn after_power_loss(rules: Rules) -> Option<String> {
 }
 
 #[test]
-fn what_was_acknowledged_survives_a_power_loss_of_all_nodes() {
-    assert_eq!(after_power_loss(Rules::ALL).as_deref(), Some(ONE));
+fn acknowledged_write_survives_a_power_loss_on_all_nodes() {
+    assert_eq!(read_after_power_loss(Rules::ALL).as_deref(), Some(FIRST_URL));
 }
 
 #[test]
-fn what_was_acknowledged_before_the_sync_is_lost_with_the_power() {
-    assert_eq!(after_power_loss(Rules::without(Rule::SyncFirst)), None);
+fn write_acknowledged_before_sync_is_lost_in_a_power_loss() {
+    assert_eq!(read_after_power_loss(Rules::without(Rule::SyncBeforeSend)), None);
 }
 
 #[test]
 fn a_node_with_a_damaged_journal_does_not_start() {
     let disk = SimulatedDisk::default();
     disk.disk().append("raft", &[1; 64]).unwrap();
-    let ended =
-        node::start(alone("n1", &disk), Rules::ALL).now_or_never().expect("startup should fail without waiting");
-    assert!(ended.expect_err("the journal is damaged").to_string().contains("damaged"));
+    let result = node::start(standalone_node("n1", &disk), Rules::ALL)
+        .now_or_never()
+        .expect("startup should fail without waiting");
+    assert!(result.expect_err("the journal is damaged").to_string().contains("damaged"));
 }

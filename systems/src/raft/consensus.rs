@@ -15,16 +15,16 @@ use rand_chacha::ChaCha8Rng;
 use serde::{Deserialize, Serialize};
 
 use super::Rules;
-use super::durable::{Ballot, Record, Remembered};
+use super::durable::{Ballot, PersistentState, Record};
 use super::log::{Entry, Log, Position};
 use super::replication::Leadership;
 use crate::node::majority;
 
 /// A leader that has nothing to say says so this often.
-pub(super) const HEARTBEAT: Duration = Duration::from_millis(100);
+pub(super) const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(100);
 
 /// How long a node waits for its leader at least, and less than twice as long.
-pub(super) const ELECTION: Duration = Duration::from_millis(300);
+pub(super) const MIN_ELECTION_TIMEOUT: Duration = Duration::from_millis(300);
 
 /// What a node asks of another.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -50,7 +50,7 @@ pub(super) enum Reply {
 #[derive(Debug)]
 pub(super) enum Role {
     Follower,
-    Candidate { trial: bool, votes: BTreeSet<Arc<str>> },
+    Candidate { is_pre_vote: bool, votes: BTreeSet<Arc<str>> },
     Leader(Leadership),
 }
 
@@ -72,23 +72,23 @@ impl<C> Default for Effects<C> {
 /// One node's part.
 #[derive(Debug)]
 pub(super) struct Raft<C> {
-    pub(super) me: Arc<str>,
-    pub(super) others: Vec<Arc<str>>,
+    pub(super) node_id: Arc<str>,
+    pub(super) peers: Vec<Arc<str>>,
     pub(super) ballot: Ballot,
     pub(super) log: Log<C>,
     /// Up to which index the log will never change.
-    pub(super) commit: u64,
+    pub(super) commit_index: u64,
     /// Up to which index the log is on this node's disk.
-    pub(super) durable: u64,
+    pub(super) durable_index: u64,
     pub(super) role: Role,
     /// Who leads, as far as this node knows.
     pub(super) leader: Option<Arc<str>>,
     /// The present time, since this incarnation of the node began.
     pub(super) now: Duration,
     /// When the node stands for election unless it hears of a leader.
-    pub(super) election_at: Duration,
+    pub(super) election_deadline: Duration,
     /// When it last heard from a leader.
-    pub(super) heard_at: Option<Duration>,
+    pub(super) last_leader_contact: Option<Duration>,
     pub(super) rng: ChaCha8Rng,
     pub(super) effects: Effects<C>,
     /// The rules that it keeps to.
@@ -97,24 +97,29 @@ pub(super) struct Raft<C> {
 
 impl<C> Raft<C> {
     /// A node that remembers this of its earlier incarnations.
-    pub(super) fn start(me: Arc<str>, others: Vec<Arc<str>>, rng: ChaCha8Rng, remembered: Remembered<C>) -> Raft<C> {
+    pub(super) fn start(
+        node_id: Arc<str>,
+        peers: Vec<Arc<str>>,
+        rng: ChaCha8Rng,
+        recovered: PersistentState<C>,
+    ) -> Raft<C> {
         let mut raft = Raft {
-            me,
-            others,
-            ballot: remembered.ballot,
-            durable: remembered.log.last().index,
-            log: remembered.log,
-            commit: 0,
+            node_id,
+            peers,
+            ballot: recovered.ballot,
+            durable_index: recovered.log.last_position().index,
+            log: recovered.log,
+            commit_index: 0,
             role: Role::Follower,
             leader: None,
             now: Duration::ZERO,
-            election_at: Duration::ZERO,
-            heard_at: None,
+            election_deadline: Duration::ZERO,
+            last_leader_contact: None,
             rng,
             effects: Effects::default(),
             rules: Rules::ALL,
         };
-        raft.await_leader();
+        raft.reset_election_timer();
         raft
     }
 
@@ -124,68 +129,70 @@ impl<C> Raft<C> {
     }
 
     /// Whether this node leads.
-    pub(super) fn leads(&self) -> bool {
+    pub(super) fn is_leader(&self) -> bool {
         matches!(self.role, Role::Leader(_))
     }
 
     /// When time must pass next, at the latest.
-    pub(super) fn wake_at(&self) -> Duration {
-        if let Role::Leader(leadership) = &self.role { leadership.wake_at() } else { self.election_at }
+    pub(super) fn next_deadline(&self) -> Duration {
+        if let Role::Leader(leadership) = &self.role { leadership.next_heartbeat_at() } else { self.election_deadline }
     }
 
     /// Time passes.
-    pub(super) fn pass(&mut self, now: Duration) {
+    pub(super) fn tick(&mut self, now: Duration) {
         self.now = now;
         match &self.role {
-            Role::Leader(leadership) if leadership.is_cut_off(now, self.majority()) => self.step_down(),
-            Role::Follower | Role::Candidate { .. } if now >= self.election_at => self.stand(true),
+            Role::Leader(leadership) if leadership.has_lost_quorum(now, self.majority()) => self.step_down(),
+            Role::Follower | Role::Candidate { .. } if now >= self.election_deadline => self.start_election(true),
             _ => {}
         }
     }
 
     /// Another node asks.
-    pub(super) fn asked(&mut self, from: &Arc<str>, request: Request<C>) -> Reply
+    pub(super) fn handle_request(&mut self, from: &Arc<str>, request: Request<C>) -> Reply
     where
         C: PartialEq,
     {
         match request {
-            Request::Vote { term, last, trial } => self.asked_for_vote(from, term, last, trial),
+            Request::Vote { term, last, trial: is_pre_vote } => self.handle_vote_request(from, term, last, is_pre_vote),
             Request::Append { term, round, previous, entries, commit } => {
-                self.asked_to_append(from, term, round, previous, entries, commit)
+                self.handle_append_request(from, term, round, previous, entries, commit)
             }
         }
     }
 
     /// Another node replies to what it was asked.
-    pub(super) fn replied(&mut self, from: &Arc<str>, reply: &Reply) {
+    pub(super) fn handle_reply(&mut self, from: &Arc<str>, reply: &Reply) {
         let (Reply::Vote { term, .. } | Reply::Appended { term, .. } | Reply::Missing { term, .. }) = *reply;
-        self.meet(term);
+        self.observe_term(term);
         match *reply {
-            Reply::Vote { asked, trial, granted: true, .. } => self.got_vote(from, asked, trial),
+            Reply::Vote { asked: requested_term, trial: is_pre_vote, granted: true, .. } => {
+                self.handle_vote_granted(from, requested_term, is_pre_vote)
+            }
             Reply::Vote { .. } => {}
-            Reply::Appended { round, matched, .. } => self.got_acknowledgement(from, term, round, Ok(matched)),
-            Reply::Missing { round, hint, .. } => self.got_acknowledgement(from, term, round, Err(hint)),
+            Reply::Appended { round, matched, .. } => self.handle_append_reply(from, term, round, Ok(matched)),
+            Reply::Missing { round, hint, .. } => self.handle_append_reply(from, term, round, Err(hint)),
         }
     }
 
-    /// What is to be done since this was last asked; [`Raft::persisted`] says that it was.
+    /// What is to be done since this was last asked; [`Raft::mark_persisted`] says that it was.
     pub(super) fn take_effects(&mut self) -> Effects<C> {
         std::mem::take(&mut self.effects)
     }
 
     /// All records that came out so far are durable.
-    pub(super) fn persisted(&mut self) {
-        self.durable = self.log.last().index;
-        self.advance();
+    pub(super) fn mark_persisted(&mut self) {
+        self.durable_index = self.log.last_position().index;
+        self.advance_commit_index();
     }
 
     /// The least number of nodes that is more than half of all.
     pub(super) fn majority(&self) -> usize {
-        majority(self.others.len() + 1)
+        majority(self.peers.len() + 1)
     }
 
     /// Whoever hears of a later term is a follower in it (section 5.1).
-    pub(super) fn meet(&mut self, term: u64) {
+    pub(super) fn observe_term(&mut self, term: u64) {
         if term > self.ballot.term {
             self.record_ballot(Ballot { term, vote: None });
             self.step_down();
@@ -196,17 +203,17 @@ impl<C> Raft<C> {
     pub(super) fn step_down(&mut self) {
         if !matches!(self.role, Role::Follower) {
             self.role = Role::Follower;
-            self.await_leader();
+            self.reset_election_timer();
         }
         self.leader = None;
     }
 
     /// Waits for a leader, for a time that the dice say, so that rarely two nodes stand at once (section 5.2).
-    pub(super) fn await_leader(&mut self) {
-        let extra_ms = self.rng.random_range(
-            0..u64::try_from(ELECTION.as_millis()).expect("the election timeout fits in the integer type"),
+    pub(super) fn reset_election_timer(&mut self) {
+        let jitter_ms = self.rng.random_range(
+            0..u64::try_from(MIN_ELECTION_TIMEOUT.as_millis()).expect("the election timeout fits in the integer type"),
         );
-        self.election_at = self.now + ELECTION + Duration::from_millis(extra_ms);
+        self.election_deadline = self.now + MIN_ELECTION_TIMEOUT + Duration::from_millis(jitter_ms);
     }
 
     pub(super) fn record_ballot(&mut self, ballot: Ballot) {
@@ -217,7 +224,7 @@ impl<C> Raft<C> {
     /// Puts an entry into the log, and on the disk.
     pub(super) fn record_entry(&mut self, index: u64, entry: Arc<Entry<C>>) {
         self.effects.records.push(Record::Entry(index, entry.clone()));
-        self.durable = self.durable.min(index - 1);
-        self.log.put(index, entry);
+        self.durable_index = self.durable_index.min(index - 1);
+        self.log.truncate_and_append(index, entry);
     }
 }

@@ -28,25 +28,25 @@ pub(super) enum Record<C> {
 
 /// What all records together say.
 #[derive(Debug)]
-pub(super) struct Remembered<C> {
+pub(super) struct PersistentState<C> {
     pub(super) incarnations: u64,
     pub(super) ballot: Ballot,
     pub(super) log: Log<C>,
 }
 
-impl<C> Default for Remembered<C> {
-    fn default() -> Remembered<C> {
-        Remembered { incarnations: 0, ballot: Ballot::default(), log: Log::default() }
+impl<C> Default for PersistentState<C> {
+    fn default() -> PersistentState<C> {
+        PersistentState { incarnations: 0, ballot: Ballot::default(), log: Log::default() }
     }
 }
 
-impl<C> Extend<Record<C>> for Remembered<C> {
+impl<C> Extend<Record<C>> for PersistentState<C> {
     fn extend<I: IntoIterator<Item = Record<C>>>(&mut self, records: I) {
         for record in records {
             match record {
                 Record::Incarnation(incarnations) => self.incarnations = incarnations,
                 Record::Ballot(ballot) => self.ballot = ballot,
-                Record::Entry(index, entry) => self.log.put(index, entry),
+                Record::Entry(index, entry) => self.log.truncate_and_append(index, entry),
             }
         }
     }

@@ -7,65 +7,72 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::Rule;
-use super::consensus::{ELECTION, Raft, Reply, Request, Role};
+use super::consensus::{MIN_ELECTION_TIMEOUT, Raft, Reply, Request, Role};
 use super::durable::Ballot;
 use super::log::Position;
 
 impl<C> Raft<C> {
     /// Asks everybody for a vote in the next term; on trial the term does not begin yet.
-    pub(super) fn stand(&mut self, trial: bool) {
+    pub(super) fn start_election(&mut self, is_pre_vote: bool) {
         self.leader = None;
-        self.await_leader();
+        self.reset_election_timer();
         let term = self.ballot.term + 1;
-        if !trial {
-            self.record_ballot(Ballot { term, vote: Some(self.me.clone()) });
+        if !is_pre_vote {
+            self.record_ballot(Ballot { term, vote: Some(self.node_id.clone()) });
         }
-        self.role = Role::Candidate { trial, votes: BTreeSet::from([self.me.clone()]) };
-        let last = self.log.last();
-        for peer in &self.others {
-            self.effects.requests.push((peer.clone(), Request::Vote { term, last, trial }));
+        self.role = Role::Candidate { is_pre_vote, votes: BTreeSet::from([self.node_id.clone()]) };
+        let last = self.log.last_position();
+        for peer in &self.peers {
+            self.effects.requests.push((peer.clone(), Request::Vote { term, last, trial: is_pre_vote }));
         }
-        self.count();
+        self.tally_votes();
     }
 
     /// A majority of the votes makes a leader; of trial votes, a candidate.
-    fn count(&mut self) {
-        let Role::Candidate { trial, votes } = &self.role else { return };
+    fn tally_votes(&mut self) {
+        let Role::Candidate { is_pre_vote, votes } = &self.role else { return };
         if votes.len() >= self.majority() {
-            if *trial { self.stand(false) } else { self.lead() }
+            if *is_pre_vote { self.start_election(false) } else { self.become_leader() }
         }
     }
 
     /// Whether `from` gets this node's vote: one vote a term, and only for a log that is at least as up to date.
-    pub(super) fn asked_for_vote(&mut self, from: &Arc<str>, term: u64, last: Position, trial: bool) -> Reply {
-        if !trial {
-            self.meet(term);
+    pub(super) fn handle_vote_request(
+        &mut self,
+        from: &Arc<str>,
+        term: u64,
+        candidate_last_entry: Position,
+        is_pre_vote: bool,
+    ) -> Reply {
+        if !is_pre_vote {
+            self.observe_term(term);
         }
-        let free = self.ballot.vote.as_ref().is_none_or(|vote| vote == from);
-        let in_term = term > self.ballot.term || (term == self.ballot.term && free);
+        let is_vote_available = self.ballot.vote.as_ref().is_none_or(|vote| vote == from);
+        let can_vote_in_term = term > self.ballot.term || (term == self.ballot.term && is_vote_available);
         // Deliberate bug in `raft-any-leader`.
-        let up_to_date = last >= self.log.last() || !self.rules.keep(Rule::CompareLogs);
-        let granted = in_term && up_to_date && !(trial && self.has_leader());
-        if granted && !trial {
+        let up_to_date = candidate_last_entry >= self.log.last_position() || !self.rules.is_enabled(Rule::CompareLogs);
+        let granted = can_vote_in_term && up_to_date && !(is_pre_vote && self.has_active_leader());
+        if granted && !is_pre_vote {
             self.record_ballot(Ballot { term, vote: Some(from.clone()) });
-            self.await_leader();
+            self.reset_election_timer();
         }
-        Reply::Vote { term: self.ballot.term, asked: term, trial, granted }
+        Reply::Vote { term: self.ballot.term, asked: term, trial: is_pre_vote, granted }
     }
 
     /// Whether a leader was heard of so recently that nobody needs another.
-    fn has_leader(&self) -> bool {
-        self.leads() || self.heard_at.is_some_and(|heard_at| self.now < heard_at + ELECTION)
+    fn has_active_leader(&self) -> bool {
+        self.is_leader()
+            || self.last_leader_contact.is_some_and(|last_contact| self.now < last_contact + MIN_ELECTION_TIMEOUT)
     }
 
-    pub(super) fn got_vote(&mut self, from: &Arc<str>, asked: u64, of_trial: bool) {
-        let wanted = self.ballot.term + u64::from(of_trial);
-        if let Role::Candidate { trial, votes } = &mut self.role
-            && *trial == of_trial
-            && asked == wanted
+    pub(super) fn handle_vote_granted(&mut self, from: &Arc<str>, requested_term: u64, is_pre_vote_reply: bool) {
+        let expected_term = self.ballot.term + u64::from(is_pre_vote_reply);
+        if let Role::Candidate { is_pre_vote, votes } = &mut self.role
+            && *is_pre_vote == is_pre_vote_reply
+            && requested_term == expected_term
         {
             votes.insert(from.clone());
-            self.count();
+            self.tally_votes();
         }
     }
 }

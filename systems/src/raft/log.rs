@@ -30,7 +30,7 @@ impl<C> Default for Log<C> {
 
 impl<C> Log<C> {
     /// The position of the last entry; zeros if there is none.
-    pub(super) fn last(&self) -> Position {
+    pub(super) fn last_position(&self) -> Position {
         Position { term: self.0.last().map_or(0, |entry| entry.term), index: self.0.len() as u64 }
     }
 
@@ -41,26 +41,26 @@ impl<C> Log<C> {
 
     /// The entry at `index`.
     pub(super) fn get(&self, index: u64) -> Option<&Arc<Entry<C>>> {
-        self.0.get(place(index)?)
+        self.0.get(index_to_offset(index)?)
     }
 
     /// At most `limit` entries from `index` on.
-    pub(super) fn from(&self, index: u64, limit: usize) -> Vec<Arc<Entry<C>>> {
-        let from = place(index).unwrap_or(0);
-        self.0.iter().skip(from).take(limit).cloned().collect()
+    pub(super) fn entries_from(&self, index: u64, limit: usize) -> Vec<Arc<Entry<C>>> {
+        let start_offset = index_to_offset(index).unwrap_or(0);
+        self.0.iter().skip(start_offset).take(limit).cloned().collect()
     }
 
     /// Puts an entry at `index`, which is at most one past the end; what was there and behind it is gone.
-    pub(super) fn put(&mut self, index: u64, entry: Arc<Entry<C>>) {
-        self.0.truncate(place(index).expect("entries begin at 1"));
+    pub(super) fn truncate_and_append(&mut self, index: u64, entry: Arc<Entry<C>>) {
+        self.0.truncate(index_to_offset(index).expect("entries begin at 1"));
         self.0.push(entry);
     }
 
-    /// Where a leader may try next when this log does not have the entry at `wanted`: before the whole term that is in
-    /// conflict there, not just one entry earlier.
-    pub(super) fn end_of_agreement(&self, wanted: u64) -> u64 {
-        let Some(term) = self.term_at(wanted) else { return self.last().index };
-        let mut index = wanted;
+    /// Where a leader may try next when this log does not have the entry at `mismatch_index`: before the whole term
+    /// that is in conflict there, not just one entry earlier.
+    pub(super) fn conflict_hint(&self, mismatch_index: u64) -> u64 {
+        let Some(term) = self.term_at(mismatch_index) else { return self.last_position().index };
+        let mut index = mismatch_index;
         while index > 0 && self.term_at(index) == Some(term) {
             index -= 1;
         }
@@ -68,7 +68,7 @@ impl<C> Log<C> {
     }
 }
 
-fn place(index: u64) -> Option<usize> {
+fn index_to_offset(index: u64) -> Option<usize> {
     usize::try_from(index.checked_sub(1)?).ok()
 }
 
@@ -76,30 +76,30 @@ fn place(index: u64) -> Option<usize> {
 mod tests {
     use super::*;
 
-    fn log(terms: &[u64]) -> Log<()> {
+    fn log_with_terms(terms: &[u64]) -> Log<()> {
         let mut log = Log::default();
-        for (at, term) in terms.iter().enumerate() {
-            log.put(at as u64 + 1, Arc::new(Entry { term: *term, command: None }));
+        for (offset, term) in terms.iter().enumerate() {
+            log.truncate_and_append(offset as u64 + 1, Arc::new(Entry { term: *term, command: None }));
         }
         log
     }
 
     #[test]
-    fn a_later_term_outweighs_a_longer_log() {
-        assert!(log(&[1, 3]).last() > log(&[1, 2, 2, 2]).last());
-        assert!(log(&[1, 2, 2]).last() > log(&[1, 2]).last());
+    fn later_term_is_more_up_to_date_than_a_longer_log() {
+        assert!(log_with_terms(&[1, 3]).last_position() > log_with_terms(&[1, 2, 2, 2]).last_position());
+        assert!(log_with_terms(&[1, 2, 2]).last_position() > log_with_terms(&[1, 2]).last_position());
     }
 
     #[test]
-    fn an_entry_takes_the_place_of_all_behind_it() {
-        let mut log = log(&[1, 1, 1]);
-        log.put(2, Arc::new(Entry { term: 4, command: None }));
-        assert_eq!(log.last(), Position { term: 4, index: 2 });
+    fn overwriting_an_entry_removes_all_later_entries() {
+        let mut log = log_with_terms(&[1, 1, 1]);
+        log.truncate_and_append(2, Arc::new(Entry { term: 4, command: None }));
+        assert_eq!(log.last_position(), Position { term: 4, index: 2 });
     }
 
     #[test]
-    fn a_conflict_is_walked_back_term_by_term() {
-        assert_eq!(log(&[1, 2, 2, 2]).end_of_agreement(4), 1);
-        assert_eq!(log(&[1, 2]).end_of_agreement(9), 2);
+    fn conflict_hint_skips_a_whole_term() {
+        assert_eq!(log_with_terms(&[1, 2, 2, 2]).conflict_hint(4), 1);
+        assert_eq!(log_with_terms(&[1, 2]).conflict_hint(9), 2);
     }
 }

@@ -33,41 +33,41 @@ pub mod weakened;
 use axum::Router;
 
 use crate::node::{Node, NodeFuture};
-use crate::system::story::Story;
+use crate::system::description::SystemDescription;
 use crate::system::{Claim, Level, MINIMUM, Offer, System};
 
 /// The rules of Raft that a variant can leave out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Rule {
     /// Records are durable before a message that follows from them leaves.
-    SyncFirst,
+    SyncBeforeSend,
     /// A client is answered when its command is committed.
-    CommitFirst,
+    CommitBeforeReply,
     /// A read is answered by a leader that has just shown that it leads.
-    AskLeader,
+    ReadFromLeader,
     /// An entry is committed when a majority has it, not one fewer.
     MajorityCommits,
     /// A vote is for a log that is at least as up to date as the voter's.
     CompareLogs,
     /// A command that is in the log twice takes effect once.
-    TellRepeats,
+    DeduplicateCommands,
 }
 
 /// The rules that a node keeps to: all but at most one.
 #[derive(Clone, Copy, Debug)]
 struct Rules {
-    left_out: Option<Rule>,
+    disabled: Option<Rule>,
 }
 
 impl Rules {
-    const ALL: Rules = Rules { left_out: None };
+    const ALL: Rules = Rules { disabled: None };
 
     const fn without(rule: Rule) -> Rules {
-        Rules { left_out: Some(rule) }
+        Rules { disabled: Some(rule) }
     }
 
-    fn keep(self, rule: Rule) -> bool {
-        self.left_out != Some(rule)
+    fn is_enabled(self, rule: Rule) -> bool {
+        self.disabled != Some(rule)
     }
 }
 
@@ -84,11 +84,11 @@ pub const RAFT: System = System {
     about: "link shortener on a Raft replicated log",
     gives_up: "availability without a majority, and for up to a second during an election",
     source: "Ongaro & Ousterhout 2014, \"In Search of an Understandable Consensus Algorithm\"",
-    offers: Offer::WHOLE_SHORTENER,
+    offers: Offer::ALL_SHORTENER_FEATURES,
     redis: None,
     leads: true,
     claims: &[Claim { level: Level::Linearizable, under: MINIMUM, weakened: false }],
-    story: Story {
+    story: SystemDescription {
         mechanism: "The nodes elect one leader per term. The leader appends each command to its log and replicates \
                     the log to the followers. A command is committed once a majority has it on disk. The leader then \
                     applies the command and responds. Before serving a read, the leader confirms with a majority that \

@@ -11,7 +11,7 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
 
 use super::consensus::{self, Raft};
-use super::durable::{Record, Remembered};
+use super::durable::{PersistentState, Record};
 use super::service::{RaftLinks, Service};
 use super::{Rule, Rules};
 use crate::annotations::Role;
@@ -24,19 +24,19 @@ use crate::node::monitor::states::StateLog;
 use crate::node::watched::Watched;
 use crate::node::{Node, NodeFuture, spawn};
 use crate::shortener::api;
-use crate::shortener::machine::{Machine, Outcome, Proposal};
+use crate::shortener::machine::{Outcome, Proposal, StateMachine};
 
 /// How long a peer has to reply.
-const DEADLINE: Duration = Duration::from_millis(500);
+const PEER_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// How many events are taken at once at most.
-const EVENTS: usize = 256;
+const MAX_EVENTS_PER_BATCH: usize = 256;
 
 /// What nodes ask one another.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) enum Request {
     Consensus(consensus::Request<Proposal>),
-    Client(Wanted),
+    Client(ClientRequest),
     /// In which incarnation is the node?
     #[serde(rename = "Life")]
     Incarnation,
@@ -44,7 +44,7 @@ pub(super) enum Request {
 
 /// What a client wants of the leader.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) enum Wanted {
+pub(super) enum ClientRequest {
     /// A command.
     Done(Proposal),
     /// How often a link was followed.
@@ -66,13 +66,13 @@ pub(super) enum Reply {
 /// What comes in.
 pub(super) enum Event {
     /// A peer, or this node itself for a client, asks.
-    Asked(Arc<str>, Request, oneshot::Sender<Reply>),
+    RequestReceived(Arc<str>, Request, oneshot::Sender<Reply>),
     /// A peer replied to what the consensus asked, or did not.
-    Replied(Arc<str>, Option<consensus::Reply>),
+    PeerReplied(Arc<str>, Option<consensus::Reply>),
 }
 
 /// Where events go.
-pub(super) type Events = mpsc::UnboundedSender<Event>;
+pub(super) type EventSender = mpsc::UnboundedSender<Event>;
 
 /// Starts a link shortener that keeps to these rules.
 pub(super) fn start(node: Node, rules: Rules) -> NodeFuture {
@@ -83,24 +83,28 @@ pub(super) fn start(node: Node, rules: Rules) -> NodeFuture {
 pub(super) fn start_serving(node: Node, rules: Rules, routes: fn(RaftLinks) -> Router) -> NodeFuture {
     Box::pin(async move {
         let (journal, records) = Journal::<Record<Proposal>>::open(&node.disk, "raft")?;
-        let mut remembered = Remembered::default();
-        remembered.extend(records);
-        let incarnation = remembered.incarnations + 1;
+        let mut recovered = PersistentState::default();
+        recovered.extend(records);
+        let incarnation = recovered.incarnations + 1;
         journal.write(&Record::Incarnation(incarnation)).await?;
         node.board.begin_incarnation(&node.id, "raft", incarnation);
 
         let (events, incoming) = mpsc::unbounded_channel();
         let leader = Watched::new(None);
         // Deliberate bug in `raft-repeats`.
-        let machine = if rules.keep(Rule::TellRepeats) { Machine::default() } else { Machine::without_sessions() };
+        let machine = if rules.is_enabled(Rule::DeduplicateCommands) {
+            StateMachine::default()
+        } else {
+            StateMachine::without_sessions()
+        };
         let machine = Arc::new(Mutex::new(machine));
-        let peers = Peers::of(&node);
+        let peers = Peers::new(&node);
         let service = Service::new(&node, incarnation, peers.clone(), events.clone(), leader.clone());
         // Deliberate bug in `raft-stale-read`.
-        let links = service.links((!rules.keep(Rule::AskLeader)).then(|| machine.clone()));
-        node.board.remember(&node.id, remembered.ballot.term, remembered.ballot.vote.as_ref());
-        let raft = Raft::start(node.id.clone(), node.peers.clone(), node.rng.clone(), remembered);
-        node.board.log_of(&node.id, raft.term(), raft.log.last().index, |index| raft.log.term_at(index));
+        let links = service.into_links((!rules.is_enabled(Rule::ReadFromLeader)).then(|| machine.clone()));
+        node.board.check_recovered_vote(&node.id, recovered.ballot.term, recovered.ballot.vote.as_ref());
+        let raft = Raft::start(node.id.clone(), node.peers.clone(), node.rng.clone(), recovered);
+        node.board.check_log(&node.id, raft.term(), raft.log.last_position().index, |index| raft.log.term_at(index));
         let replica = Replica {
             raft: Raft { rules, ..raft },
             journal: journal.clone(),
@@ -108,36 +112,36 @@ pub(super) fn start_serving(node: Node, rules: Rules, routes: fn(RaftLinks) -> R
             events: events.clone(),
             leader,
             monitor: node.board.clone(),
-            states: StateLog::new(&node.id, &node.board),
-            role: None,
+            state_log: StateLog::new(&node.id, &node.board),
+            reported_role: None,
             incarnation,
-            applied: 0,
+            applied_index: 0,
             machine,
-            waiting: Waiting::default(),
-            ahead: None,
+            pending: PendingRequests::default(),
+            speculative_state: None,
         };
-        if !rules.keep(Rule::SyncFirst) {
-            spawn(sync_now_and_then(journal));
+        if !rules.is_enabled(Rule::SyncBeforeSend) {
+            spawn(sync_periodically(journal));
         }
-        let answer = move |from, request| ask(events.clone(), from, request);
+        let handler = move |from, request| submit_request(events.clone(), from, request);
         tokio::select! {
             biased;
-            ended = replica.run(incoming) => Ok(ended?),
-            ended = peers::serve(&node, answer) => ended,
-            ended = http::serve(&node.net, routes(links)) => ended,
+            result = replica.run(incoming) => Ok(result?),
+            result = peers::serve(&node, handler) => result,
+            result = http::serve(&node.net, routes(links)) => result,
         }
     })
 }
 
 /// Has the node's loop answer a request.
-pub(super) async fn ask(events: Events, from: Arc<str>, request: Request) -> Reply {
+pub(super) async fn submit_request(events: EventSender, from: Arc<str>, request: Request) -> Reply {
     let (sender, reply) = oneshot::channel();
     // A loop that has ended answers nobody.
-    let _ended = events.send(Event::Asked(from, request, sender));
+    let _send_result = events.send(Event::RequestReceived(from, request, sender));
     reply.await.unwrap_or(Reply::NotLeader)
 }
 
-async fn sync_now_and_then(journal: Journal<Record<Proposal>>) {
+async fn sync_periodically(journal: Journal<Record<Proposal>>) {
     loop {
         tokio::time::sleep(Duration::from_secs(1)).await;
         if let Err(error) = journal.sync().await {
@@ -148,12 +152,12 @@ async fn sync_now_and_then(journal: Journal<Record<Proposal>>) {
 
 /// Who waits for what.
 #[derive(Default)]
-struct Waiting {
+struct PendingRequests {
     /// For the entry at this index to be committed.
     commands: BTreeMap<u64, oneshot::Sender<Reply>>,
     /// For a read of this number to be ready: which link's redirects are read.
     reads: BTreeMap<u64, (String, oneshot::Sender<Reply>)>,
-    last_read: u64,
+    last_read_id: u64,
     /// For the records to be durable.
     replies: Vec<(oneshot::Sender<Reply>, Reply)>,
 }
@@ -163,96 +167,98 @@ struct Replica {
     raft: Raft<Proposal>,
     journal: Journal<Record<Proposal>>,
     peers: Peers<Request, Reply>,
-    events: Events,
+    events: EventSender,
     leader: Watched<Option<Arc<str>>>,
     monitor: InvariantMonitor,
-    states: StateLog,
+    state_log: StateLog,
     /// The role that it last said it has.
-    role: Option<(bool, u64)>,
+    reported_role: Option<(bool, u64)>,
     incarnation: u64,
     /// Up to which index the machine has the log's commands.
-    applied: u64,
-    machine: Arc<Mutex<Machine>>,
-    waiting: Waiting,
+    applied_index: u64,
+    machine: Arc<Mutex<StateMachine>>,
+    pending: PendingRequests,
     /// Only without the rule that a commit comes first: the state with all commands of a leader's log.
-    ahead: Option<Machine>,
+    speculative_state: Option<StateMachine>,
 }
 
 impl Replica {
     async fn run(mut self, mut incoming: mpsc::UnboundedReceiver<Event>) -> Result<(), DiskError> {
-        let born = Instant::now();
-        let mut batch = Vec::with_capacity(EVENTS);
+        let start_time = Instant::now();
+        let mut batch = Vec::with_capacity(MAX_EVENTS_PER_BATCH);
         loop {
-            let idle = self.raft.wake_at().saturating_sub(born.elapsed());
+            let idle_timeout = self.raft.next_deadline().saturating_sub(start_time.elapsed());
             tokio::select! {
                 biased;
-                _ = incoming.recv_many(&mut batch, EVENTS) => {}
-                () = tokio::time::sleep(idle) => {}
+                _ = incoming.recv_many(&mut batch, MAX_EVENTS_PER_BATCH) => {}
+                () = tokio::time::sleep(idle_timeout) => {}
             }
-            let term = self.raft.leads().then(|| self.raft.term());
+            let previous_leader_term = self.raft.is_leader().then(|| self.raft.term());
             // What waited in the sockets while the process stood still is heard before anybody is missed.
             for event in batch.drain(..) {
-                self.raft.now = born.elapsed();
-                self.take(event);
+                self.raft.now = start_time.elapsed();
+                self.handle_event(event);
             }
-            self.raft.pass(born.elapsed());
+            self.raft.tick(start_time.elapsed());
             self.raft.replicate();
             self.persist_then_send().await?;
-            self.publish(term);
-            self.apply();
+            self.publish_leadership(previous_leader_term);
+            self.apply_committed();
         }
     }
 
-    fn take(&mut self, event: Event) {
+    fn handle_event(&mut self, event: Event) {
         match event {
-            Event::Replied(from, Some(reply)) => {
-                if let consensus::Reply::Vote { asked, trial: false, granted: true, .. } = reply {
-                    self.monitor.vote(&from, asked, &self.raft.me);
+            Event::PeerReplied(from, Some(reply)) => {
+                if let consensus::Reply::Vote { asked: requested_term, trial: false, granted: true, .. } = reply {
+                    self.monitor.record_vote(&from, requested_term, &self.raft.node_id);
                 }
-                self.raft.replied(&from, &reply);
+                self.raft.handle_reply(&from, &reply);
             }
-            Event::Replied(from, None) => self.raft.unanswered(&from),
-            Event::Asked(from, Request::Consensus(request), reply) => {
-                let answer = Reply::Consensus(self.raft.asked(&from, request));
-                self.waiting.replies.push((reply, answer));
+            Event::PeerReplied(from, None) => self.raft.mark_unresponsive(&from),
+            Event::RequestReceived(from, Request::Consensus(request), reply) => {
+                let response = Reply::Consensus(self.raft.handle_request(&from, request));
+                self.pending.replies.push((reply, response));
             }
-            Event::Asked(_, Request::Incarnation, reply) => {
-                self.waiting.replies.push((reply, Reply::Incarnation(self.incarnation)));
+            Event::RequestReceived(_, Request::Incarnation, reply) => {
+                self.pending.replies.push((reply, Reply::Incarnation(self.incarnation)));
             }
-            Event::Asked(_, Request::Client(Wanted::Done(proposal)), reply) => self.propose(proposal, reply),
-            Event::Asked(_, Request::Client(Wanted::Redirects(code)), reply) => {
-                self.waiting.last_read += 1;
-                if self.raft.read(self.waiting.last_read) {
-                    self.waiting.reads.insert(self.waiting.last_read, (code, reply));
+            Event::RequestReceived(_, Request::Client(ClientRequest::Done(proposal)), reply) => {
+                self.propose(proposal, reply)
+            }
+            Event::RequestReceived(_, Request::Client(ClientRequest::Redirects(code)), reply) => {
+                self.pending.last_read_id += 1;
+                if self.raft.start_read(self.pending.last_read_id) {
+                    self.pending.reads.insert(self.pending.last_read_id, (code, reply));
                 }
             }
         }
     }
 
     /// Whoever does not lead drops the request, and that is a reply.
-    fn propose(&mut self, proposal: Proposal, reply: oneshot::Sender<Reply>) {
-        if self.raft.rules.keep(Rule::CommitFirst) {
+    fn propose(&mut self, proposal: Proposal, reply_sender: oneshot::Sender<Reply>) {
+        if self.raft.rules.is_enabled(Rule::CommitBeforeReply) {
             if let Some(index) = self.raft.propose(proposal) {
-                self.waiting.commands.insert(index, reply);
+                self.pending.commands.insert(index, reply_sender);
             }
         } else if let Some(index) = self.raft.propose(proposal.clone()) {
             // Deliberate bug in `raft-reply-before-commit`.
-            let outcome = self.ahead_of(index).apply(&proposal);
-            self.waiting.replies.push((reply, Reply::Outcome(outcome)));
+            let outcome = self.speculative_state_before(index).apply(&proposal);
+            self.pending.replies.push((reply_sender, Reply::Outcome(outcome)));
         }
     }
 
     /// The state with all commands before `index`, committed or not.
-    fn ahead_of(&mut self, index: u64) -> &mut Machine {
-        let (raft, applied, machine) = (&self.raft, self.applied, &self.machine);
-        self.ahead.get_or_insert_with(|| {
-            let mut ahead = machine.lock().expect("the mutex is not poisoned").clone();
-            for index in applied + 1..index {
+    fn speculative_state_before(&mut self, index: u64) -> &mut StateMachine {
+        let (raft, applied_index, machine) = (&self.raft, self.applied_index, &self.machine);
+        self.speculative_state.get_or_insert_with(|| {
+            let mut state = machine.lock().expect("the mutex is not poisoned").clone();
+            for index in applied_index + 1..index {
                 if let Some(command) = raft.log.get(index).and_then(|entry| entry.command.as_ref()) {
-                    ahead.apply(command);
+                    state.apply(command);
                 }
             }
-            ahead
+            state
         })
     }
 
@@ -263,17 +269,18 @@ impl Replica {
             self.journal.append(record)?;
         }
         // Deliberate bug in `raft-no-fsync`.
-        if self.raft.rules.keep(Rule::SyncFirst) && !effects.records.is_empty() {
+        if self.raft.rules.is_enabled(Rule::SyncBeforeSend) && !effects.records.is_empty() {
             self.journal.sync().await?;
         }
-        self.raft.persisted();
+        self.raft.mark_persisted();
         if !effects.records.is_empty() {
             let log = &self.raft.log;
-            self.monitor.log_of(&self.raft.me, self.raft.term(), log.last().index, |index| log.term_at(index));
+            self.monitor
+                .check_log(&self.raft.node_id, self.raft.term(), log.last_position().index, |index| log.term_at(index));
         }
-        for (reply, answer) in self.waiting.replies.drain(..) {
+        for (reply_sender, response) in self.pending.replies.drain(..) {
             // Whoever asked may have given up.
-            let _gone = reply.send(answer);
+            let _send_result = reply_sender.send(response);
         }
         for (peer, request) in effects.requests {
             self.send(peer, request);
@@ -284,60 +291,64 @@ impl Replica {
     fn send(&self, peer: Arc<str>, request: consensus::Request<Proposal>) {
         let (peers, events) = (self.peers.clone(), self.events.clone());
         spawn(async move {
-            let reply = match peers.ask(&peer, Request::Consensus(request), DEADLINE).await {
+            let reply = match peers.request(&peer, Request::Consensus(request), PEER_TIMEOUT).await {
                 Ok(Reply::Consensus(reply)) => Some(reply),
                 Ok(Reply::Outcome(_) | Reply::NotLeader | Reply::Incarnation(_)) | Err(_) => None,
             };
             // The loop may have ended.
-            let _ended = events.send(Event::Replied(peer, reply));
+            let _send_result = events.send(Event::PeerReplied(peer, reply));
         });
     }
 
     /// Applies what is committed, and answers who waited for it.
-    fn apply(&mut self) {
+    fn apply_committed(&mut self) {
         let mut machine = self.machine.lock().expect("the mutex is not poisoned");
-        while self.applied < self.raft.commit
-            && let Some(entry) = self.raft.log.get(self.applied + 1)
+        while self.applied_index < self.raft.commit_index
+            && let Some(entry) = self.raft.log.get(self.applied_index + 1)
         {
-            self.applied += 1;
-            self.monitor.commit_in(&self.raft.me, self.applied, entry.term, self.raft.term());
+            self.applied_index += 1;
+            self.monitor.record_commit_in_term(&self.raft.node_id, self.applied_index, entry.term, self.raft.term());
             let outcome = entry.command.as_ref().map(|proposal| machine.apply(proposal));
             if let Some(proposal) = &entry.command {
-                machine.show(proposal.command.codes(), &self.states);
+                machine.publish(proposal.command.codes(), &self.state_log);
             }
-            if let (Some(outcome), Some(reply)) = (outcome, self.waiting.commands.remove(&self.applied)) {
+            if let (Some(outcome), Some(reply_sender)) = (outcome, self.pending.commands.remove(&self.applied_index)) {
                 // Whoever asked may have given up.
-                let _gone = reply.send(Reply::Outcome(outcome));
+                let _send_result = reply_sender.send(Reply::Outcome(outcome));
             }
         }
-        for number in self.raft.ready_reads() {
-            if let Some((code, reply)) = self.waiting.reads.remove(&number) {
-                let _gone = reply.send(Reply::Outcome(Outcome::Redirects(machine.redirects(&code))));
+        for read_id in self.raft.take_ready_reads() {
+            if let Some((code, reply_sender)) = self.pending.reads.remove(&read_id) {
+                let _send_result = reply_sender.send(Reply::Outcome(Outcome::Redirects(machine.redirects(&code))));
             }
         }
     }
 
     /// Says who leads. Who waited for the leader that this node was in `term` waits in vain: at the index there may be
     /// another's command by now.
-    fn publish(&mut self, term: Option<u64>) {
-        let now = self.raft.leads().then(|| self.raft.term());
-        if now != term {
-            self.waiting.commands.clear();
-            self.waiting.reads.clear();
-            self.ahead = None;
-            match now {
+    fn publish_leadership(&mut self, term: Option<u64>) {
+        let leader_term = self.raft.is_leader().then(|| self.raft.term());
+        if leader_term != term {
+            self.pending.commands.clear();
+            self.pending.reads.clear();
+            self.speculative_state = None;
+            match leader_term {
                 Some(term) => {
-                    self.monitor.elected(&self.raft.me, term, self.raft.majority());
-                    self.monitor.leads_with(&self.raft.me, term, |index| self.raft.log.term_at(index));
+                    self.monitor.record_election(&self.raft.node_id, term, self.raft.majority());
+                    self.monitor.check_leader_log(&self.raft.node_id, term, |index| self.raft.log.term_at(index));
                 }
-                None => self.monitor.follow(&self.raft.me),
+                None => self.monitor.record_follower(&self.raft.node_id),
             }
-            tracing::info!("{} in term {}", if now.is_some() { "is leader" } else { "is follower" }, self.raft.term());
+            tracing::info!(
+                "{} in term {}",
+                if leader_term.is_some() { "is leader" } else { "is follower" },
+                self.raft.term()
+            );
         }
-        let role = (now.is_some(), self.raft.term());
-        if self.role.replace(role) != Some(role) {
+        let role = (leader_term.is_some(), self.raft.term());
+        if self.reported_role.replace(role) != Some(role) {
             let name = if role.0 { "leader" } else { "follower" };
-            self.states.role(Role { name: name.into(), is_leader: role.0, term: Some(("term", role.1)) });
+            self.state_log.report_role(Role { name: name.into(), is_leader: role.0, term: Some(("term", role.1)) });
         }
         if self.leader.get() != self.raft.leader {
             self.leader.set(self.raft.leader.clone());

@@ -8,109 +8,116 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::Rule;
-use super::consensus::{ELECTION, HEARTBEAT, Raft, Reply, Request, Role};
+use super::consensus::{HEARTBEAT_INTERVAL, MIN_ELECTION_TIMEOUT, Raft, Reply, Request, Role};
 use super::log::{Entry, Position};
 
 /// The most entries in one message.
-const BATCH: usize = 256;
+const MAX_ENTRIES_PER_MESSAGE: usize = 256;
 
 /// What a leader knows.
 #[derive(Debug)]
 pub(super) struct Leadership {
     followers: BTreeMap<Arc<str>, Progress>,
     /// The entry that its term begins with.
-    first: u64,
+    term_start_index: u64,
     /// How often it was asked to show that it still leads.
     round: u64,
     /// The reads that wait for that, in order.
-    reads: VecDeque<Read>,
+    pending_reads: VecDeque<PendingRead>,
     /// The reads that may be answered from what is committed.
-    ready: Vec<u64>,
+    ready_read_ids: Vec<u64>,
 }
 
 /// What a leader knows of a follower.
 #[derive(Debug)]
 struct Progress {
     /// The index of the next entry to be sent.
-    next: u64,
+    next_index: u64,
     /// Up to where its log is known to agree with the leader's.
-    matched: u64,
+    match_index: u64,
     /// The round of the last message, and of the last reply.
     sent_round: u64,
-    heard_round: u64,
+    acked_round: u64,
     /// When it was last sent something, and last replied.
-    sent_at: Duration,
-    heard_at: Duration,
-    silent: bool,
+    last_sent_at: Duration,
+    last_reply_at: Duration,
+    is_unresponsive: bool,
 }
 
 /// A read: it sees at least what was committed when it came.
 #[derive(Debug)]
-struct Read {
-    number: u64,
+struct PendingRead {
+    id: u64,
     round: u64,
-    index: u64,
+    read_index: u64,
 }
 
 impl Leadership {
     /// When the next heartbeat is due.
-    pub(super) fn wake_at(&self) -> Duration {
-        let due = self.followers.values().map(|follower| follower.sent_at + HEARTBEAT).min();
-        due.unwrap_or(Duration::MAX)
+    pub(super) fn next_heartbeat_at(&self) -> Duration {
+        let earliest_due = self.followers.values().map(|follower| follower.last_sent_at + HEARTBEAT_INTERVAL).min();
+        earliest_due.unwrap_or(Duration::MAX)
     }
 
     /// Whether so few followers reply that others may long have elected another leader.
-    pub(super) fn is_cut_off(&self, now: Duration, majority: usize) -> bool {
-        let reply = |follower: &&Progress| now < follower.heard_at + 2 * ELECTION;
-        self.followers.values().filter(reply).count() + 1 < majority
+    pub(super) fn has_lost_quorum(&self, now: Duration, majority: usize) -> bool {
+        let replied_recently = |follower: &&Progress| now < follower.last_reply_at + 2 * MIN_ELECTION_TIMEOUT;
+        self.followers.values().filter(replied_recently).count() + 1 < majority
     }
 }
 
 impl<C> Raft<C> {
     /// Begins to lead with an empty entry: only an entry of its own term tells a leader what is committed (section 8).
-    pub(super) fn lead(&mut self) {
-        let first = self.log.last().index + 1;
+    pub(super) fn become_leader(&mut self) {
+        let term_start_index = self.log.last_position().index + 1;
         let progress = || Progress {
-            next: first,
-            matched: 0,
+            next_index: term_start_index,
+            match_index: 0,
             sent_round: 0,
-            heard_round: 0,
-            sent_at: self.now,
-            heard_at: self.now,
-            silent: false,
+            acked_round: 0,
+            last_sent_at: self.now,
+            last_reply_at: self.now,
+            is_unresponsive: false,
         };
-        let followers = self.others.iter().map(|peer| (peer.clone(), progress())).collect();
-        self.role = Role::Leader(Leadership { followers, first, round: 0, reads: VecDeque::new(), ready: Vec::new() });
-        self.leader = Some(self.me.clone());
-        self.record_entry(first, Arc::new(Entry { term: self.ballot.term, command: None }));
+        let followers = self.peers.iter().map(|peer| (peer.clone(), progress())).collect();
+        self.role = Role::Leader(Leadership {
+            followers,
+            term_start_index,
+            round: 0,
+            pending_reads: VecDeque::new(),
+            ready_read_ids: Vec::new(),
+        });
+        self.leader = Some(self.node_id.clone());
+        self.record_entry(term_start_index, Arc::new(Entry { term: self.ballot.term, command: None }));
     }
 
     /// Takes a command into the log and says where; `None` if this node does not lead.
     pub(super) fn propose(&mut self, command: C) -> Option<u64> {
-        if !self.leads() {
+        if !self.is_leader() {
             return None;
         }
-        let index = self.log.last().index + 1;
+        let index = self.log.last_position().index + 1;
         self.record_entry(index, Arc::new(Entry { term: self.ballot.term, command: Some(command) }));
         Some(index)
     }
 
-    /// Takes in a read; [`Raft::ready_reads`] gives back its number when it may be answered. `false` if this node does not
+    /// Takes in a read; [`Raft::take_ready_reads`] gives back its number when it may be answered. `false` if this node
+    /// does not
     /// lead.
     ///
     /// It waits for a round of replies that began after it: a leader that was deposed does not get one (section 8).
-    pub(super) fn read(&mut self, number: u64) -> bool {
+    pub(super) fn start_read(&mut self, read_id: u64) -> bool {
         let Role::Leader(leadership) = &mut self.role else { return false };
         leadership.round += 1;
-        let index = self.commit.max(leadership.first);
-        leadership.reads.push_back(Read { number, round: leadership.round, index });
+        let read_index = self.commit_index.max(leadership.term_start_index);
+        leadership.pending_reads.push_back(PendingRead { id: read_id, round: leadership.round, read_index });
         true
     }
 
     /// The reads that may be answered now from all that is committed.
-    pub(super) fn ready_reads(&mut self) -> Vec<u64> {
+    pub(super) fn take_ready_reads(&mut self) -> Vec<u64> {
         match &mut self.role {
-            Role::Leader(leadership) => std::mem::take(&mut leadership.ready),
+            Role::Leader(leadership) => std::mem::take(&mut leadership.ready_read_ids),
             _ => Vec::new(),
         }
     }
@@ -119,30 +126,35 @@ impl<C> Raft<C> {
     pub(super) fn replicate(&mut self) {
         let Role::Leader(leadership) = &mut self.role else { return };
         for (peer, follower) in &mut leadership.followers {
-            let news = !follower.silent && follower.next <= self.log.last().index;
-            let asked = follower.sent_round < leadership.round;
-            if !news && !asked && self.now < follower.sent_at + HEARTBEAT {
+            let has_new_entries = !follower.is_unresponsive && follower.next_index <= self.log.last_position().index;
+            let needs_confirmation = follower.sent_round < leadership.round;
+            if !has_new_entries && !needs_confirmation && self.now < follower.last_sent_at + HEARTBEAT_INTERVAL {
                 continue;
             }
-            let entries = if news { self.log.from(follower.next, BATCH) } else { Vec::new() };
-            let before = follower.next - 1;
-            let term = self.log.term_at(before).expect("a follower is never sent what the leader does not have");
-            follower.next += entries.len() as u64;
+            let entries = if has_new_entries {
+                self.log.entries_from(follower.next_index, MAX_ENTRIES_PER_MESSAGE)
+            } else {
+                Vec::new()
+            };
+            let previous_index = follower.next_index - 1;
+            let term =
+                self.log.term_at(previous_index).expect("a follower is never sent what the leader does not have");
+            follower.next_index += entries.len() as u64;
             follower.sent_round = leadership.round;
-            follower.sent_at = self.now;
+            follower.last_sent_at = self.now;
             let append = Request::Append {
                 term: self.ballot.term,
                 round: leadership.round,
-                previous: Position { term, index: before },
+                previous: Position { term, index: previous_index },
                 entries,
-                commit: self.commit,
+                commit: self.commit_index,
             };
             self.effects.requests.push((peer.clone(), append));
         }
     }
 
     /// The follower's side: agrees with the leader of a term that is not over.
-    pub(super) fn asked_to_append(
+    pub(super) fn handle_append_request(
         &mut self,
         from: &Arc<str>,
         term: u64,
@@ -151,86 +163,93 @@ impl<C> Raft<C> {
         entries: Vec<Arc<Entry<C>>>,
         commit: u64,
     ) -> Reply {
-        self.meet(term);
-        let mine = self.ballot.term;
-        if term < mine {
+        self.observe_term(term);
+        let current_term = self.ballot.term;
+        if term < current_term {
             // It confirms no read: the asker may lead again in this node's term, and count its rounds anew.
-            return Reply::Missing { term: mine, round: 0, hint: 0 };
+            return Reply::Missing { term: current_term, round: 0, hint: 0 };
         }
         self.step_down();
         self.leader = Some(from.clone());
-        self.heard_at = Some(self.now);
-        self.await_leader();
+        self.last_leader_contact = Some(self.now);
+        self.reset_election_timer();
         if self.log.term_at(previous.index) != Some(previous.term) {
-            return Reply::Missing { term, round, hint: self.log.end_of_agreement(previous.index) };
+            return Reply::Missing { term, round, hint: self.log.conflict_hint(previous.index) };
         }
-        let matched = previous.index + entries.len() as u64;
+        let match_index = previous.index + entries.len() as u64;
         for (index, entry) in (previous.index + 1..).zip(entries) {
             // A message that was overtaken holds less than the log by now: only a conflict takes entries out.
             if self.log.term_at(index) != Some(entry.term) {
                 self.record_entry(index, entry);
             }
         }
-        self.commit = self.commit.max(commit.min(matched));
-        Reply::Appended { term, round, matched }
+        self.commit_index = self.commit_index.max(commit.min(match_index));
+        Reply::Appended { term, round, matched: match_index }
     }
 
     /// The leader's side: `Ok` says up to where the logs agree, `Err` up to where they may.
-    pub(super) fn got_acknowledgement(&mut self, from: &Arc<str>, term: u64, round: u64, agreed: Result<u64, u64>) {
+    pub(super) fn handle_append_reply(
+        &mut self,
+        from: &Arc<str>,
+        term: u64,
+        round: u64,
+        match_result: Result<u64, u64>,
+    ) {
         let Role::Leader(leadership) = &mut self.role else { return };
         let Some(follower) = leadership.followers.get_mut(from) else { return };
         if term != self.ballot.term {
             return;
         }
-        follower.heard_at = self.now;
-        follower.heard_round = follower.heard_round.max(round);
-        let was_silent = std::mem::take(&mut follower.silent);
-        match agreed {
-            Ok(matched) => {
-                follower.matched = follower.matched.max(matched);
+        follower.last_reply_at = self.now;
+        follower.acked_round = follower.acked_round.max(round);
+        let was_unresponsive = std::mem::take(&mut follower.is_unresponsive);
+        match match_result {
+            Ok(match_index) => {
+                follower.match_index = follower.match_index.max(match_index);
                 // What it was sent before it fell silent may be lost.
-                let next = if was_silent { 0 } else { follower.next };
-                follower.next = next.max(follower.matched + 1);
+                let next_index = if was_unresponsive { 0 } else { follower.next_index };
+                follower.next_index = next_index.max(follower.match_index + 1);
             }
-            Err(hint) => follower.next = hint + 1,
+            Err(hint) => follower.next_index = hint + 1,
         }
-        self.advance();
+        self.advance_commit_index();
     }
 
     /// A follower did not reply.
-    pub(super) fn unanswered(&mut self, peer: &Arc<str>) {
+    pub(super) fn mark_unresponsive(&mut self, peer: &Arc<str>) {
         if let Role::Leader(leadership) = &mut self.role
             && let Some(follower) = leadership.followers.get_mut(peer)
         {
-            follower.silent = true;
+            follower.is_unresponsive = true;
         }
     }
 
     /// Commits what a majority has on disk, if it is of this term (section 5.4.2), and readies reads.
-    pub(super) fn advance(&mut self) {
+    pub(super) fn advance_commit_index(&mut self) {
         let majority = self.majority();
         // Deliberate bug in `raft-minority-commit`.
-        let copies = if self.rules.keep(Rule::MajorityCommits) { majority } else { (majority - 1).max(1) };
+        let commit_quorum = if self.rules.is_enabled(Rule::MajorityCommits) { majority } else { (majority - 1).max(1) };
         let Role::Leader(leadership) = &mut self.role else { return };
         let followers = leadership.followers.values();
-        let matched = followers.clone().map(|follower| follower.matched).chain([self.durable]);
-        let on_majority = reached_by(matched, copies);
-        if self.log.term_at(on_majority) == Some(self.ballot.term) {
-            self.commit = self.commit.max(on_majority);
+        let match_indexes = followers.clone().map(|follower| follower.match_index).chain([self.durable_index]);
+        let quorum_index = quorum_value(match_indexes, commit_quorum);
+        if self.log.term_at(quorum_index) == Some(self.ballot.term) {
+            self.commit_index = self.commit_index.max(quorum_index);
         }
-        let round = reached_by(followers.map(|follower| follower.heard_round).chain([leadership.round]), majority);
-        while let Some(read) = leadership.reads.front()
-            && read.round <= round
-            && read.index <= self.commit
+        let confirmed_round =
+            quorum_value(followers.map(|follower| follower.acked_round).chain([leadership.round]), majority);
+        while let Some(read) = leadership.pending_reads.front()
+            && read.round <= confirmed_round
+            && read.read_index <= self.commit_index
         {
-            leadership.ready.push(read.number);
-            leadership.reads.pop_front();
+            leadership.ready_read_ids.push(read.id);
+            leadership.pending_reads.pop_front();
         }
     }
 }
 
 /// The greatest number that so many of these reach.
-fn reached_by(numbers: impl Iterator<Item = u64>, majority: usize) -> u64 {
+fn quorum_value(numbers: impl Iterator<Item = u64>, majority: usize) -> u64 {
     let mut numbers: Vec<u64> = numbers.collect();
     numbers.sort_unstable_by(|a, b| b.cmp(a));
     numbers[majority - 1]

@@ -10,15 +10,15 @@ use proptest::strategy::ValueTree;
 use proptest::test_runner::{TestError, TestRunner};
 
 use super::consensus::{Raft, Reply, Request};
-use super::durable::{Record, Remembered};
+use super::durable::{PersistentState, Record};
 use super::log::Entry;
-use crate::node::dice::dice;
+use crate::node::dice::labeled_rng;
 
 /// What happens next; numbers are taken modulo what there is.
 #[derive(Clone, Copy, Debug)]
 enum Event {
     Deliver(usize),
-    Double(usize),
+    Duplicate(usize),
     Lose(usize),
     Wait(u64),
     Propose(usize),
@@ -26,10 +26,10 @@ enum Event {
     Crash(usize),
 }
 
-fn event() -> impl Strategy<Value = Event> {
+fn event_strategy() -> impl Strategy<Value = Event> {
     prop_oneof![
         60 => any::<usize>().prop_map(Event::Deliver),
-        3 => any::<usize>().prop_map(Event::Double),
+        3 => any::<usize>().prop_map(Event::Duplicate),
         5 => any::<usize>().prop_map(Event::Lose),
         12 => (1..150_u64).prop_map(Event::Wait),
         10 => any::<usize>().prop_map(Event::Propose),
@@ -38,244 +38,250 @@ fn event() -> impl Strategy<Value = Event> {
     ]
 }
 
-enum Mail {
+enum InFlightMessage {
     Request(usize, usize, Request<u64>),
     Reply(usize, usize, Reply),
 }
 
 /// A cluster whose messages lie about until an event picks one.
-struct World {
+struct TestCluster {
     names: Vec<Arc<str>>,
     nodes: Vec<Raft<u64>>,
-    born: Vec<Duration>,
+    start_times: Vec<Duration>,
     disks: Vec<Vec<Record<u64>>>,
     /// Whether a crash takes all that is on the disk.
-    forgetful: bool,
-    mail: Vec<Mail>,
+    wipe_disk_on_crash: bool,
+    in_flight: Vec<InFlightMessage>,
     now: Duration,
-    last_number: u64,
+    last_op_id: u64,
     leaders: BTreeMap<u64, usize>,
     committed: BTreeMap<u64, Arc<Entry<u64>>>,
     /// For each open read, what was committed anywhere when it began.
-    reads: BTreeMap<u64, u64>,
-    answered_reads: usize,
+    pending_reads: BTreeMap<u64, u64>,
+    completed_reads: usize,
 }
 
-impl World {
-    fn new(size: usize, forgetful: bool) -> World {
+impl TestCluster {
+    fn new(size: usize, wipe_disk_on_crash: bool) -> TestCluster {
         let names: Vec<Arc<str>> = (1..=size).map(|number| format!("n{number}").into()).collect();
-        let mut world = World {
+        let mut cluster = TestCluster {
             nodes: Vec::new(),
-            born: vec![Duration::ZERO; size],
+            start_times: vec![Duration::ZERO; size],
             disks: vec![Vec::new(); size],
             names,
-            forgetful,
-            mail: Vec::new(),
+            wipe_disk_on_crash,
+            in_flight: Vec::new(),
             now: Duration::ZERO,
-            last_number: 0,
+            last_op_id: 0,
             leaders: BTreeMap::new(),
             committed: BTreeMap::new(),
-            reads: BTreeMap::new(),
-            answered_reads: 0,
+            pending_reads: BTreeMap::new(),
+            completed_reads: 0,
         };
-        world.nodes = (0..size).map(|node| world.incarnation_of(node)).collect();
-        world
+        cluster.nodes = (0..size).map(|node| cluster.recover_node(node)).collect();
+        cluster
     }
 
-    fn incarnation_of(&self, node: usize) -> Raft<u64> {
-        let me = self.names[node].clone();
-        let others = self.names.iter().filter(|name| **name != me).cloned().collect();
-        let mut remembered = Remembered::default();
-        remembered.extend(self.disks[node].iter().cloned());
-        Raft::start(me.clone(), others, dice(self.now.as_secs(), &me), remembered)
+    fn recover_node(&self, node: usize) -> Raft<u64> {
+        let node_id = self.names[node].clone();
+        let peers = self.names.iter().filter(|name| **name != node_id).cloned().collect();
+        let mut recovered = PersistentState::default();
+        recovered.extend(self.disks[node].iter().cloned());
+        Raft::start(node_id.clone(), peers, labeled_rng(self.now.as_secs(), &node_id), recovered)
     }
 
-    fn happen(&mut self, event: Event) {
-        let mail = |at: usize| at.checked_rem(self.mail.len());
+    fn apply_event(&mut self, event: Event) {
+        let pick_message_index = |selector: usize| selector.checked_rem(self.in_flight.len());
         match event {
-            Event::Deliver(at) => {
-                if let Some(at) = mail(at) {
-                    let mail = self.mail.swap_remove(at);
-                    self.deliver(mail);
+            Event::Deliver(selector) => {
+                if let Some(selector) = pick_message_index(selector) {
+                    let message = self.in_flight.swap_remove(selector);
+                    self.deliver(message);
                 }
             }
-            Event::Double(at) => {
-                if let Some(Mail::Request(from, to, request)) = mail(at).map(|at| &self.mail[at]) {
-                    let copy = Mail::Request(*from, *to, request.clone());
-                    self.mail.push(copy);
+            Event::Duplicate(selector) => {
+                if let Some(InFlightMessage::Request(from, to, request)) =
+                    pick_message_index(selector).map(|selector| &self.in_flight[selector])
+                {
+                    let copy = InFlightMessage::Request(*from, *to, request.clone());
+                    self.in_flight.push(copy);
                 }
             }
-            Event::Lose(at) => {
-                if let Some(at) = mail(at) {
-                    self.mail.swap_remove(at);
+            Event::Lose(selector) => {
+                if let Some(selector) = pick_message_index(selector) {
+                    self.in_flight.swap_remove(selector);
                 }
             }
             Event::Wait(ms) => {
                 self.now += Duration::from_millis(ms);
                 for node in 0..self.nodes.len() {
-                    self.nodes[node].pass(self.now.saturating_sub(self.born[node]));
-                    self.settle(node);
+                    self.nodes[node].tick(self.now.saturating_sub(self.start_times[node]));
+                    self.flush_and_check(node);
                 }
             }
-            Event::Propose(at) => {
-                self.last_number += 1;
-                let node = at % self.nodes.len();
-                self.nodes[node].propose(self.last_number);
-                self.settle(node);
+            Event::Propose(selector) => {
+                self.last_op_id += 1;
+                let node = selector % self.nodes.len();
+                self.nodes[node].propose(self.last_op_id);
+                self.flush_and_check(node);
             }
-            Event::Read(at) => {
-                self.last_number += 1;
-                let node = at % self.nodes.len();
-                if self.nodes[node].read(self.last_number) {
+            Event::Read(selector) => {
+                self.last_op_id += 1;
+                let node = selector % self.nodes.len();
+                if self.nodes[node].start_read(self.last_op_id) {
                     let committed = self.committed.last_key_value().map_or(0, |(index, _)| *index);
-                    self.reads.insert(self.last_number, committed);
+                    self.pending_reads.insert(self.last_op_id, committed);
                 }
-                self.settle(node);
+                self.flush_and_check(node);
             }
-            Event::Crash(at) => {
-                let node = at % self.nodes.len();
-                if self.forgetful {
+            Event::Crash(selector) => {
+                let node = selector % self.nodes.len();
+                if self.wipe_disk_on_crash {
                     self.disks[node].clear();
                 }
-                self.born[node] = self.now;
-                self.nodes[node] = self.incarnation_of(node);
+                self.start_times[node] = self.now;
+                self.nodes[node] = self.recover_node(node);
             }
         }
     }
 
-    fn deliver(&mut self, mail: Mail) {
-        match mail {
-            Mail::Request(from, to, request) => {
-                let asker = self.names[from].clone();
-                let reply = self.nodes[to].asked(&asker, request);
-                self.settle(to);
-                self.mail.push(Mail::Reply(to, from, reply));
+    fn deliver(&mut self, message: InFlightMessage) {
+        match message {
+            InFlightMessage::Request(from, to, request) => {
+                let sender = self.names[from].clone();
+                let reply = self.nodes[to].handle_request(&sender, request);
+                self.flush_and_check(to);
+                self.in_flight.push(InFlightMessage::Reply(to, from, reply));
             }
-            Mail::Reply(from, to, reply) => {
-                let replier = self.names[from].clone();
-                self.nodes[to].replied(&replier, &reply);
-                self.settle(to);
+            InFlightMessage::Reply(from, to, reply) => {
+                let sender = self.names[from].clone();
+                self.nodes[to].handle_reply(&sender, &reply);
+                self.flush_and_check(to);
             }
         }
     }
 
     /// Does what the node wants done, then looks for what must never be.
-    fn settle(&mut self, node: usize) {
+    fn flush_and_check(&mut self, node: usize) {
         self.nodes[node].replicate();
         let effects = self.nodes[node].take_effects();
         self.disks[node].extend(effects.records);
-        self.nodes[node].persisted();
+        self.nodes[node].mark_persisted();
         for (peer, request) in effects.requests {
             let to = self.names.iter().position(|name| *name == peer).expect("the peer is in the list of names");
-            self.mail.push(Mail::Request(node, to, request));
+            self.in_flight.push(InFlightMessage::Request(node, to, request));
         }
-        self.check(node);
+        self.check_safety(node);
     }
 
-    fn check(&mut self, at: usize) {
-        let node = &self.nodes[at];
-        if node.leads() {
-            let leader = *self.leaders.entry(node.term()).or_insert(at);
-            assert_eq!(leader, at, "election safety: two leaders in term {}", node.term());
-            if self.leaders.last_key_value() == Some((&node.term(), &at)) {
+    fn check_safety(&mut self, node_index: usize) {
+        let node = &self.nodes[node_index];
+        if node.is_leader() {
+            let leader = *self.leaders.entry(node.term()).or_insert(node_index);
+            assert_eq!(leader, node_index, "election safety: two leaders in term {}", node.term());
+            if self.leaders.last_key_value() == Some((&node.term(), &node_index)) {
                 for (index, entry) in &self.committed {
                     assert_eq!(node.log.get(*index), Some(entry), "leader completeness: index {index}");
                 }
             }
         }
-        for index in 1..=node.commit {
+        for index in 1..=node.commit_index {
             let entry = node.log.get(index).expect("a committed entry is in the log");
-            let first = self.committed.entry(index).or_insert_with(|| entry.clone());
-            assert_eq!(first, entry, "state machine safety: index {index} is committed twice");
+            let first_committed = self.committed.entry(index).or_insert_with(|| entry.clone());
+            assert_eq!(first_committed, entry, "state machine safety: index {index} is committed twice");
         }
-        for number in self.nodes[at].ready_reads() {
-            let committed = self.reads.remove(&number).expect("each read completes once");
-            assert!(self.nodes[at].commit >= committed, "a read missed an entry that was committed before it started");
-            self.answered_reads += 1;
+        for read_id in self.nodes[node_index].take_ready_reads() {
+            let committed = self.pending_reads.remove(&read_id).expect("each read completes once");
+            assert!(
+                self.nodes[node_index].commit_index >= committed,
+                "a read missed an entry that was committed before it started"
+            );
+            self.completed_reads += 1;
         }
     }
 
     /// Entries of one index and term have the same logs before them.
     fn check_logs(&self) {
-        for (one, other) in self.nodes.iter().zip(self.nodes.iter().skip(1)) {
-            let shorter = one.log.last().index.min(other.log.last().index);
-            let agree = (1..=shorter).rev().find(|index| one.log.term_at(*index) == other.log.term_at(*index));
-            for index in 1..=agree.unwrap_or(0) {
-                assert_eq!(one.log.get(index), other.log.get(index), "log matching: index {index}");
+        for (left, right) in self.nodes.iter().zip(self.nodes.iter().skip(1)) {
+            let common_len = left.log.last_position().index.min(right.log.last_position().index);
+            let last_matching_index =
+                (1..=common_len).rev().find(|index| left.log.term_at(*index) == right.log.term_at(*index));
+            for index in 1..=last_matching_index.unwrap_or(0) {
+                assert_eq!(left.log.get(index), right.log.get(index), "log matching: index {index}");
             }
         }
     }
 }
 
-fn safe(size: usize, events: &[Event], forgetful: bool) -> World {
-    let mut world = World::new(size, forgetful);
+fn run_and_check_safety(size: usize, events: &[Event], wipe_disk_on_crash: bool) -> TestCluster {
+    let mut cluster = TestCluster::new(size, wipe_disk_on_crash);
     for event in events {
-        world.happen(*event);
+        cluster.apply_event(*event);
     }
-    world.check_logs();
-    world
+    cluster.check_logs();
+    cluster
 }
 
 proptest! {
     #![proptest_config(ProptestConfig { cases: 300, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn nothing_that_happens_breaks_the_safety_of_three(events in vec(event(), 0..600)) {
-        safe(3, &events, false);
+    fn three_nodes_stay_safe_under_random_events(events in vec(event_strategy(), 0..600)) {
+        run_and_check_safety(3, &events, false);
     }
 
     #[test]
-    fn nothing_that_happens_breaks_the_safety_of_five(events in vec(event(), 0..600)) {
-        safe(5, &events, false);
+    fn five_nodes_stay_safe_under_random_events(events in vec(event_strategy(), 0..600)) {
+        run_and_check_safety(5, &events, false);
     }
 }
 
 #[test]
-fn safety_is_not_for_want_of_progress() {
+fn random_scenarios_make_progress() {
     let (mut commits, mut terms, mut reads) = (0, 0, 0);
     let mut runner = TestRunner::deterministic();
     for _ in 0..20 {
-        let events = vec(event(), 600).new_tree(&mut runner).expect("the strategy has no filters").current();
-        let world = safe(3, &events, false);
-        commits += world.committed.len();
-        terms += world.leaders.len();
-        reads += world.answered_reads;
+        let events = vec(event_strategy(), 600).new_tree(&mut runner).expect("the strategy has no filters").current();
+        let cluster = run_and_check_safety(3, &events, false);
+        commits += cluster.committed.len();
+        terms += cluster.leaders.len();
+        reads += cluster.completed_reads;
     }
     assert!(commits > 100 && terms > 40 && reads > 20, "{commits} commits, {terms} terms, {reads} reads");
 }
 
 #[test]
-fn a_node_that_forgets_breaks_safety_and_is_found() {
+fn detects_a_safety_violation_when_crashes_wipe_the_disk() {
     let mut runner = TestRunner::deterministic();
-    let found = runner.run(&vec(event(), 0..600), |events| {
-        let broken = std::panic::catch_unwind(|| drop(safe(3, &events, true))).is_err();
-        if broken { Err(TestCaseError::fail("broken")) } else { Ok(()) }
+    let search_result = runner.run(&vec(event_strategy(), 0..600), |events| {
+        let is_unsafe = std::panic::catch_unwind(|| drop(run_and_check_safety(3, &events, true))).is_err();
+        if is_unsafe { Err(TestCaseError::fail("broken")) } else { Ok(()) }
     });
-    assert!(matches!(found, Err(TestError::Fail(..))), "the random search should find the deliberate bug");
+    assert!(matches!(search_result, Err(TestError::Fail(..))), "the random search should find the deliberate bug");
 }
 
 #[test]
-fn a_healthy_cluster_elects_commits_and_tells_everybody() {
-    let mut world = World::new(5, false);
+fn healthy_cluster_elects_one_leader_and_commits_on_all_nodes() {
+    let mut cluster = TestCluster::new(5, false);
     for _ in 0..40 {
-        world.happen(Event::Wait(50));
-        world.happen(Event::Propose(0));
-        while !world.mail.is_empty() {
-            world.happen(Event::Deliver(0));
+        cluster.apply_event(Event::Wait(50));
+        cluster.apply_event(Event::Propose(0));
+        while !cluster.in_flight.is_empty() {
+            cluster.apply_event(Event::Deliver(0));
         }
     }
-    assert_eq!(world.leaders.len(), 1, "exactly one election should succeed");
-    let leader = world.leaders.values().next().copied().expect("a leader was elected");
-    world.happen(Event::Propose(leader));
+    assert_eq!(cluster.leaders.len(), 1, "exactly one election should succeed");
+    let leader = cluster.leaders.values().next().copied().expect("a leader was elected");
+    cluster.apply_event(Event::Propose(leader));
     for _ in 0..4 {
-        while !world.mail.is_empty() {
-            world.happen(Event::Deliver(0));
+        while !cluster.in_flight.is_empty() {
+            cluster.apply_event(Event::Deliver(0));
         }
-        world.happen(Event::Wait(100));
+        cluster.apply_event(Event::Wait(100));
     }
-    let last = world.nodes[leader].log.last().index;
+    let last_index = cluster.nodes[leader].log.last_position().index;
     assert!(
-        last >= 2 && world.nodes.iter().all(|node| node.commit == last),
-        "all nodes should have committed up to {last}"
+        last_index >= 2 && cluster.nodes.iter().all(|node| node.commit_index == last_index),
+        "all nodes should have committed up to {last_index}"
     );
 }

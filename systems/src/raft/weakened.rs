@@ -1,22 +1,24 @@
 //! Weakened variants: each leaves one rule of Raft out, and claims what it can't hold any more.
 
 use super::{RAFT, Rule, Rules, node};
-use crate::system::story::{DONE_TWICE, Failure, LOST_WRITES, OLD_READS, Story};
+use crate::system::description::{
+    DUPLICATE_EXECUTION_ANOMALIES, Failure, LOST_WRITE_ANOMALIES, STALE_READ_ANOMALIES, SystemDescription,
+};
 use crate::system::{Claim, Level, MINIMUM, System};
 
-const WEAKENED: &[Claim] = &[Claim { level: Level::Linearizable, under: MINIMUM, weakened: true }];
+const BUGGY_CLAIMS: &[Claim] = &[Claim { level: Level::Linearizable, under: MINIMUM, weakened: true }];
 
 /// Weakened: a node answers reads from what it has applied itself.
 pub const RAFT_STALE_READ: System = System {
     name: "raft-stale-read",
     about: "`raft`, but every node serves reads from its local state",
     gives_up: "fresh reads",
-    claims: WEAKENED,
-    story: Story {
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
         mechanism: "This variant is Raft, except that any node serves reads from its local state without contacting \
                     the leader.",
         failures: &[Failure {
-            anomalies: OLD_READS,
+            anomalies: STALE_READ_ANOMALIES,
             steps: &[
                 "The leader commits a command, applies it and acknowledges it.",
                 "[if partition] Another node has not yet learned of the commit, or is partitioned from the leader. \
@@ -29,7 +31,7 @@ pub const RAFT_STALE_READ: System = System {
             cost: "One round trip per batch of reads, and no reads on the minority side of a partition.",
         }],
     },
-    start: |node| node::start(node, Rules::without(Rule::AskLeader)),
+    start: |node| node::start(node, Rules::without(Rule::ReadFromLeader)),
     ..RAFT
 };
 
@@ -38,12 +40,12 @@ pub const RAFT_NO_FSYNC: System = System {
     name: "raft-no-fsync",
     about: "`raft`, but the log is synced only once per second, and responses do not wait for it",
     gives_up: "durability: acknowledged writes are lost when several nodes lose power",
-    claims: WEAKENED,
-    story: Story {
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
         mechanism: "This variant is Raft, except that nodes send votes and acknowledgments before syncing them to \
                     disk.",
         failures: &[Failure {
-            anomalies: LOST_WRITES,
+            anomalies: LOST_WRITE_ANOMALIES,
             steps: &[
                 "A majority acknowledges an entry that is only in memory. The leader commits the entry and responds \
                  to the client.",
@@ -55,7 +57,7 @@ pub const RAFT_NO_FSYNC: System = System {
             cost: "One fsync before every vote and every acknowledgment.",
         }],
     },
-    start: |node| node::start(node, Rules::without(Rule::SyncFirst)),
+    start: |node| node::start(node, Rules::without(Rule::SyncBeforeSend)),
     ..RAFT
 };
 
@@ -64,11 +66,11 @@ pub const RAFT_REPLY_BEFORE_COMMIT: System = System {
     name: "raft-reply-before-commit",
     about: "`raft`, but the leader acknowledges a write before it is committed",
     gives_up: "durability: acknowledged writes can be lost when the leader changes",
-    claims: WEAKENED,
-    story: Story {
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
         mechanism: "This variant is Raft, except that the leader responds as soon as the command is in its own log.",
         failures: &[Failure {
-            anomalies: LOST_WRITES,
+            anomalies: LOST_WRITE_ANOMALIES,
             steps: &[
                 "The leader appends a command to its log and acknowledges it.",
                 "The leader is deposed before a majority has the entry.",
@@ -80,7 +82,7 @@ pub const RAFT_REPLY_BEFORE_COMMIT: System = System {
             cost: "One round trip to a majority before every response.",
         }],
     },
-    start: |node| node::start(node, Rules::without(Rule::CommitFirst)),
+    start: |node| node::start(node, Rules::without(Rule::CommitBeforeReply)),
     ..RAFT
 };
 
@@ -89,12 +91,12 @@ pub const RAFT_MINORITY_COMMIT: System = System {
     name: "raft-minority-commit",
     about: "`raft`, but the commit quorum is one node short of a majority",
     gives_up: "durability: a new leader can be elected without the committed entries",
-    claims: WEAKENED,
-    story: Story {
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
         mechanism: "This variant is Raft, except that the commit quorum is too small. In a cluster of five nodes, the \
                     leader and one follower can commit a command.",
         failures: &[Failure {
-            anomalies: LOST_WRITES,
+            anomalies: LOST_WRITE_ANOMALIES,
             steps: &[
                 "[if partition] The leader is partitioned from a majority of the nodes. It still commits a command \
                  and acknowledges it.",
@@ -116,12 +118,12 @@ pub const RAFT_ANY_LEADER: System = System {
     name: "raft-any-leader",
     about: "`raft`, but voters do not check that the candidate's log is up to date",
     gives_up: "durability: a leader with an outdated log overwrites committed entries",
-    claims: WEAKENED,
-    story: Story {
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
         mechanism: "This variant is Raft, except that a node votes for the first candidate in each term, regardless \
                     of the candidate's log.",
         failures: &[Failure {
-            anomalies: LOST_WRITES,
+            anomalies: LOST_WRITE_ANOMALIES,
             steps: &[
                 "[if partition] A majority commits a command, and the leader acknowledges it. One node is partitioned \
                  and misses the command.",
@@ -144,11 +146,11 @@ pub const RAFT_REPEATS: System = System {
     about: "`raft` without idempotency keys, so a retried command is applied twice",
     gives_up: "exactly-once execution: redirects are counted twice, and a successful compare-and-set can be reported \
                as failed",
-    claims: WEAKENED,
-    story: Story {
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
         mechanism: "This variant is Raft, except that the state machine does not detect duplicate commands in the log.",
         failures: &[Failure {
-            anomalies: DONE_TWICE,
+            anomalies: DUPLICATE_EXECUTION_ANOMALIES,
             steps: &[
                 "A node forwards a command to the leader, which commits it. The response does not arrive in time.",
                 "The node retries, and the command is appended to the log a second time.",
@@ -160,6 +162,6 @@ pub const RAFT_REPEATS: System = System {
             cost: "The replicated state must include the results of all commands that may still be retried.",
         }],
     },
-    start: |node| node::start(node, Rules::without(Rule::TellRepeats)),
+    start: |node| node::start(node, Rules::without(Rule::DeduplicateCommands)),
     ..RAFT
 };

@@ -5,15 +5,15 @@ use std::sync::Arc;
 
 use futures::future::try_join;
 
-use super::{Names, Registered, api};
-use crate::membership::DEADLINE;
-use crate::membership::roster::{Heard, Monitor, Roster, Say};
+use super::{NameRegistry, RegistrationOutcome, api};
+use crate::membership::HEARTBEAT_TIMEOUT;
+use crate::membership::roster::{DeadNodePolicy, Roster, RosterRequest, RosterResponse};
 use crate::net::call::Unavailable;
 use crate::net::http;
 use crate::net::peers;
 use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture, spawn};
-use crate::system::story::{Failure, Story};
+use crate::system::description::{Failure, SystemDescription};
 use crate::system::{Claim, Level, MINIMUM, Offer, System};
 
 /// The system: one holder for each name, soon after the network is whole.
@@ -26,7 +26,7 @@ pub const REGISTRY: System = System {
     redis: None,
     leads: false,
     claims: &[Claim { level: Level::Eventual, under: MINIMUM, weakened: false }],
-    story: Story {
+    story: SystemDescription {
         mechanism: "A node registers a name for a local process if it knows of no other holder, and then broadcasts \
                     the registration. When two holders discover each other, the holder on the node whose name sorts \
                     first keeps the name. The other holder is stopped.",
@@ -45,7 +45,7 @@ pub const REGISTRY: System = System {
                    node is down.",
         }],
     },
-    start: |node| start(node, Conflict::Resolved),
+    start: |node| start(node, ConflictPolicy::Resolved),
 };
 
 /// Weakened: two holders of a name stay two.
@@ -54,7 +54,7 @@ pub const REGISTRY_UNRESOLVED: System = System {
     about: "`registry` without conflict resolution: two processes with the same name both keep it",
     gives_up: "convergence: a name conflict is never resolved",
     claims: &[Claim { level: Level::Eventual, under: MINIMUM, weakened: true }],
-    story: Story {
+    story: SystemDescription {
         mechanism: "A node registers a name for a local process if it knows of no other holder, and then broadcasts \
                     the registration. Nodes never check for conflicting registrations.",
         failures: &[Failure {
@@ -71,95 +71,100 @@ pub const REGISTRY_UNRESOLVED: System = System {
             cost: "The stopped processes lose their state.",
         }],
     },
-    start: |node| start(node, Conflict::Ignored),
+    start: |node| start(node, ConflictPolicy::Ignored),
     ..REGISTRY
 };
 
 /// What becomes of a name that two have.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Conflict {
+enum ConflictPolicy {
     Resolved,
     Ignored,
 }
 
 /// The processes of a node, by their names.
-type Own = BTreeMap<String, String>;
+type LocalProcesses = BTreeMap<String, String>;
 
 /// A node; clones are the same.
 #[derive(Clone, Debug)]
 struct Registry {
-    roster: Roster<Own>,
-    states: StateLog,
+    roster: Roster<LocalProcesses>,
+    state_log: StateLog,
 }
 
 impl Registry {
     /// The holder that this node sees, and its node: its own process, or that of the node whose name comes first.
-    fn holder(&self, name: &str) -> Option<(Arc<str>, String)> {
-        if let Some(own) = self.roster.own(|own| own.get(name).cloned()) {
-            return Some((self.roster.me.clone(), own));
+    fn find_holder(&self, name: &str) -> Option<(Arc<str>, String)> {
+        if let Some(local) = self.roster.with_local(|local| local.get(name).cloned()) {
+            return Some((self.roster.node_id.clone(), local));
         }
-        let holds = |(node, mut theirs): (Arc<str>, Own)| Some((node, theirs.remove(name)?));
-        self.roster.shown().into_iter().find_map(holds)
+        let lookup_on_peer =
+            |(node, mut peer_processes): (Arc<str>, LocalProcesses)| Some((node, peer_processes.remove(name)?));
+        self.roster.visible_peer_states().into_iter().find_map(lookup_on_peer)
     }
 
     /// Stops every process of this node whose name is also held by a node that comes before this one.
-    async fn resolve(self) {
-        let mut changes = self.roster.changes();
+    async fn resolve_conflicts(self) {
+        let mut changes = self.roster.subscribe();
         loop {
             changes.changed().await;
-            let before = self.roster.shown().into_iter().filter(|(node, _)| *node < self.roster.me);
-            let theirs: Vec<String> = before.flat_map(|(_, theirs)| theirs.into_keys()).collect();
-            let lost: Vec<String> =
-                self.roster.own(|own| theirs.into_iter().filter(|name| own.contains_key(name)).collect());
-            if !lost.is_empty() {
+            let earlier_peers =
+                self.roster.visible_peer_states().into_iter().filter(|(node, _)| *node < self.roster.node_id);
+            let peer_names: Vec<String> = earlier_peers.flat_map(|(_, peer_names)| peer_names.into_keys()).collect();
+            let lost_names: Vec<String> = self
+                .roster
+                .with_local(|local| peer_names.into_iter().filter(|name| local.contains_key(name)).collect());
+            if !lost_names.is_empty() {
                 tracing::info!("stops local processes that lost a name conflict");
-                self.roster.change(|own| own.retain(|name, _| !lost.contains(name)));
-                for name in &lost {
-                    self.states.holds(name, None);
+                self.roster.update_local(|local| local.retain(|name, _| !lost_names.contains(name)));
+                for name in &lost_names {
+                    self.state_log.record_value(name, None);
                 }
             }
         }
     }
 }
 
-impl Names for Registry {
-    async fn register(&self, name: &str, process: &str) -> Result<Registered, Unavailable> {
-        if let Some((_, holder)) = self.holder(name) {
-            return Ok(Registered::Held(holder));
+impl NameRegistry for Registry {
+    async fn register(&self, name: &str, process: &str) -> Result<RegistrationOutcome, Unavailable> {
+        if let Some((_, holder)) = self.find_holder(name) {
+            return Ok(RegistrationOutcome::AlreadyHeld(holder));
         }
-        self.roster.change(|own| own.insert(name.to_owned(), process.to_owned()));
-        self.states.holds(name, Some(process.to_owned()));
-        Ok(Registered::Done)
+        self.roster.update_local(|local| local.insert(name.to_owned(), process.to_owned()));
+        self.state_log.record_value(name, Some(process.to_owned()));
+        Ok(RegistrationOutcome::Granted)
     }
 
     async fn call(&self, name: &str) -> Result<Option<String>, Unavailable> {
-        let Some((node, process)) = self.holder(name) else { return Ok(None) };
-        if node == self.roster.me {
+        let Some((node, process)) = self.find_holder(name) else { return Ok(None) };
+        if node == self.roster.node_id {
             return Ok(Some(process));
         }
-        match self.roster.peers.ask(&node, Say::Call(name.to_owned()), DEADLINE).await {
-            Ok(Heard::Called(Some(process))) => Ok(Some(process)),
-            other => Err(Unavailable::NoEffect(format!("{process} at {node} can't be called: {other:?}"))),
+        match self.roster.peers.request(&node, RosterRequest::Call(name.to_owned()), HEARTBEAT_TIMEOUT).await {
+            Ok(RosterResponse::Called(Some(process))) => Ok(Some(process)),
+            response => Err(Unavailable::NoEffect(format!("{process} at {node} can't be called: {response:?}"))),
         }
     }
 }
 
-fn start(node: Node, conflict: Conflict) -> NodeFuture {
+fn start(node: Node, conflict_policy: ConflictPolicy) -> NodeFuture {
     Box::pin(async move {
-        let states = StateLog::new(&node.id, &node.board);
-        let registry = Registry { roster: Roster::begin(&node, Monitor::Removes).await?, states };
+        let state_log = StateLog::new(&node.id, &node.board);
+        let registry = Registry { roster: Roster::start(&node, DeadNodePolicy::Remove).await?, state_log };
         // Deliberate bug in `registry-unresolved`.
-        if conflict == Conflict::Resolved {
-            spawn(registry.clone().resolve());
+        if conflict_policy == ConflictPolicy::Resolved {
+            spawn(registry.clone().resolve_conflicts());
         }
-        let serving = registry.clone();
-        let answer = move |from: Arc<str>, say: Say<Own>| {
-            let heard = match say {
-                Say::Call(name) => Heard::Called(serving.roster.own(|own| own.get(&name).cloned())),
-                say => serving.roster.heard(from, say),
+        let handler_registry = registry.clone();
+        let handler = move |from: Arc<str>, request: RosterRequest<LocalProcesses>| {
+            let response = match request {
+                RosterRequest::Call(name) => {
+                    RosterResponse::Called(handler_registry.roster.with_local(|local| local.get(&name).cloned()))
+                }
+                request => handler_registry.roster.handle_request(from, request),
             };
-            async move { heard }
+            async move { response }
         };
-        try_join(peers::serve(&node, answer), http::serve(&node.net, api::router(registry))).await.map(|_| ())
+        try_join(peers::serve(&node, handler), http::serve(&node.net, api::router(registry))).await.map(|_| ())
     })
 }

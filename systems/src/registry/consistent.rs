@@ -7,11 +7,11 @@
 use std::fmt;
 use std::sync::Arc;
 
-use super::{Names, Registered, api};
+use super::{NameRegistry, RegistrationOutcome, api};
 use crate::net::call::Unavailable;
 use crate::raft::{self, RaftLinks};
-use crate::shortener::{Answer, Links};
-use crate::system::story::Story;
+use crate::shortener::{Links, WriteResult};
+use crate::system::description::SystemDescription;
 use crate::system::{Claim, Level, MINIMUM, Offer, System};
 
 /// The system: never two.
@@ -24,7 +24,7 @@ pub const REGISTRY_RAFT: System = System {
     redis: None,
     leads: true,
     claims: &[Claim { level: Level::Linearizable, under: MINIMUM, weakened: false }],
-    story: Story {
+    story: SystemDescription {
         mechanism: "The holder of each name is stored in a Raft log. A call looks up the holder in the log and asks \
                     the holder's node whether it has restarted since the registration. The holder is replaced, by \
                     compare-and-set, only if its node has restarted.",
@@ -50,8 +50,8 @@ impl fmt::Display for Holder {
 impl Holder {
     fn parse(target: &str) -> Result<Holder, Unavailable> {
         let mut parts = target.splitn(3, '/');
-        let mut next = || parts.next().unwrap_or_default();
-        let (incarnation, node, process) = (next().parse(), next(), next());
+        let mut next_part = || parts.next().unwrap_or_default();
+        let (incarnation, node, process) = (next_part().parse(), next_part(), next_part());
         match incarnation {
             Ok(incarnation) if !process.is_empty() => {
                 Ok(Holder { incarnation, node: node.into(), process: process.to_owned() })
@@ -65,21 +65,23 @@ impl Holder {
 #[derive(Clone)]
 struct Registry(RaftLinks);
 
-impl Names for Registry {
-    async fn register(&self, name: &str, process: &str) -> Result<Registered, Unavailable> {
-        let (node, incarnation) = self.0.me();
-        let mine = Holder { incarnation, node: node.clone(), process: process.to_owned() }.to_string();
-        let Some(current) = registered(self.0.claim(name, &mine).await?)? else { return Ok(Registered::Done) };
-        let holder = Holder::parse(&current)?;
+impl NameRegistry for Registry {
+    async fn register(&self, name: &str, process: &str) -> Result<RegistrationOutcome, Unavailable> {
+        let (node, incarnation) = self.0.local_identity();
+        let new_holder = Holder { incarnation, node: node.clone(), process: process.to_owned() }.to_string();
+        let Some(current_holder) = conflicting_holder(self.0.claim(name, &new_holder).await?)? else {
+            return Ok(RegistrationOutcome::Granted);
+        };
+        let holder = Holder::parse(&current_holder)?;
         match self.0.incarnation_of(&holder.node).await {
             // Its node was started again since.
             Ok(incarnation) if incarnation > holder.incarnation => {
-                match registered(self.0.compare_and_set(name, &current, &mine).await?)? {
-                    None => Ok(Registered::Done),
-                    Some(other) => Ok(Registered::Held(Holder::parse(&other)?.process)),
+                match conflicting_holder(self.0.compare_and_set(name, &current_holder, &new_holder).await?)? {
+                    None => Ok(RegistrationOutcome::Granted),
+                    Some(other_holder) => Ok(RegistrationOutcome::AlreadyHeld(Holder::parse(&other_holder)?.process)),
                 }
             }
-            _ => Ok(Registered::Held(holder.process)),
+            _ => Ok(RegistrationOutcome::AlreadyHeld(holder.process)),
         }
     }
 
@@ -94,10 +96,10 @@ impl Names for Registry {
 }
 
 /// Who holds the name after all; `None` if it was given as asked.
-fn registered(answer: Answer) -> Result<Option<String>, Unavailable> {
-    match answer {
-        Answer::Done => Ok(None),
-        Answer::Refused(Some(current)) => Ok(Some(current)),
-        Answer::Absent | Answer::Refused(None) => Err(Unavailable::NoEffect("the name is gone".to_owned())),
+fn conflicting_holder(response: WriteResult) -> Result<Option<String>, Unavailable> {
+    match response {
+        WriteResult::Done => Ok(None),
+        WriteResult::Refused(Some(current_holder)) => Ok(Some(current_holder)),
+        WriteResult::Absent | WriteResult::Refused(None) => Err(Unavailable::NoEffect("the name is gone".to_owned())),
     }
 }

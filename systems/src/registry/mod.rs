@@ -30,17 +30,21 @@ use crate::net::call::Unavailable;
 
 /// What came of a registration.
 #[derive(Clone, Debug, PartialEq, Eq)]
-enum Registered {
+enum RegistrationOutcome {
     /// The process has the name.
-    Done,
+    Granted,
     /// Another has it.
-    Held(String),
+    AlreadyHeld(String),
 }
 
 /// A way to keep names: what a node does with a request that reached it.
-trait Names: Clone + Send + Sync + 'static {
+trait NameRegistry: Clone + Send + Sync + 'static {
     /// Starts a process at this node and gives it a name, if no other has it.
-    fn register(&self, name: &str, process: &str) -> impl Future<Output = Result<Registered, Unavailable>> + Send;
+    fn register(
+        &self,
+        name: &str,
+        process: &str,
+    ) -> impl Future<Output = Result<RegistrationOutcome, Unavailable>> + Send;
 
     /// Calls the process of this name, wherever it is; it answers who it is. `None` if nobody has the name.
     fn call(&self, name: &str) -> impl Future<Output = Result<Option<String>, Unavailable>> + Send;

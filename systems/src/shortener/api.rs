@@ -11,31 +11,35 @@ use axum::routing::{get, post};
 use axum::{Form, Router};
 use serde::Deserialize;
 
-use super::fields::{Condition, cache_control, if_match};
-use super::{Answer, Committed, Fenced, Links, Lock, MicroOperation, Target, Unavailable, code};
+use super::fields::{Condition, has_cache_directive, parse_if_match};
+use super::{
+    FencedWriteResult, Links, Lock, MicroOperation, Target, TransactionResult, Unavailable, WriteResult, code,
+};
 
 pub use super::client::FENCING_TOKEN;
-pub use crate::net::call::EFFECT;
+#[doc(hidden)]
+pub use crate::compat::in_shortener_api::*;
+pub use crate::net::call::EFFECT_HEADER;
 
 /// The longest url that is accepted, in bytes.
-const LONGEST_URL_BYTES: usize = 2048;
+const MAX_URL_BYTES: usize = 2048;
 
 /// The longest alias, in bytes.
-const LONGEST_ALIAS_BYTES: usize = 128;
+const MAX_ALIAS_BYTES: usize = 128;
 
 /// One variant, whichever it is: all share the code of these routes.
-type Shared = Arc<dyn Links>;
+type SharedLinks = Arc<dyn Links>;
 
 /// The routes, over one variant's way to keep links.
 pub fn router(links: impl Links) -> Router {
-    let links: Shared = Arc::new(links);
+    let links: SharedLinks = Arc::new(links);
     Router::new()
         .route("/", post(create))
         .route("/txn", post(transact))
         .route("/locks/{name}", post(lock).delete(unlock))
         .route("/{code}", get(follow).put(put).delete(delete))
         .route("/{code}/aggregates", get(aggregates))
-        .fallback(async || oops())
+        .fallback(async || unknown_route_response())
         .with_state(links)
 }
 
@@ -47,34 +51,34 @@ impl<S: Send + Sync> FromRequestParts<S> for Name {
 
     async fn from_request_parts(parts: &mut Parts, state: &S) -> Result<Name, Response> {
         let path = Path::<String>::from_request_parts(parts, state).await;
-        path.map(|Path(name)| Name(name)).map_err(|_| oops())
+        path.map(|Path(name)| Name(name)).map_err(|_| unknown_route_response())
     }
 }
 
 #[derive(Deserialize)]
-struct Fields {
+struct LinkForm {
     url: Option<String>,
     alias: Option<String>,
 }
 
 async fn create(
-    State(links): State<Shared>,
+    State(links): State<SharedLinks>,
     headers: HeaderMap,
-    form: Result<Form<Fields>, FormRejection>,
+    form: Result<Form<LinkForm>, FormRejection>,
 ) -> Response {
-    let (url, alias) = match target(form) {
+    let (url, alias) = match parse_link_form(form) {
         Ok(target) => target,
-        Err(reason) => return invalid(&reason),
+        Err(reason) => return invalid_request_response(&reason),
     };
-    let (code, answer) = if let Some(alias) = alias {
-        let answer = links.claim(&alias, &url).await;
-        (alias, answer)
+    let (code, result) = if let Some(alias) = alias {
+        let result = links.claim(&alias, &url).await;
+        (alias, result)
     } else {
         let code = code(&url);
-        let answer = links.create(&code, &url).await;
-        (code, answer)
+        let result = links.create(&code, &url).await;
+        (code, result)
     };
-    respond(answer, StatusCode::CONFLICT, || {
+    respond(result, StatusCode::CONFLICT, || {
         (StatusCode::CREATED, [(header::LOCATION, short_link(&headers, &code))], code).into_response()
     })
 }
@@ -86,73 +90,80 @@ fn short_link(headers: &HeaderMap, code: &str) -> String {
 }
 
 async fn put(
-    State(links): State<Shared>,
+    State(links): State<SharedLinks>,
     Name(code): Name,
     headers: HeaderMap,
-    form: Result<Form<Fields>, FormRejection>,
+    form: Result<Form<LinkForm>, FormRejection>,
 ) -> Response {
-    let (url, _) = match target(form) {
+    let (url, _) = match parse_link_form(form) {
         Ok(target) => target,
-        Err(reason) => return invalid(&reason),
+        Err(reason) => return invalid_request_response(&reason),
     };
     if let Some(token) = headers.get(&FENCING_TOKEN) {
-        let Some(token) = number(token) else { return invalid("Fencing-Token must be a whole number") };
-        return fenced(links.retarget_fenced(&code, token, &url).await, url);
+        let Some(token) = parse_u64_header(token) else {
+            return invalid_request_response("Fencing-Token must be a whole number");
+        };
+        return fenced_write_response(links.retarget_fenced(&code, token, &url).await, url);
     }
-    let answer = match if_match(&headers) {
+    let result = match parse_if_match(&headers) {
         Ok(None) => links.retarget(&code, &url).await,
         Ok(Some(Condition::Any)) => links.retarget(&code, &url).await.map(refused_if_absent),
-        Ok(Some(Condition::OneOf(allowed))) => retarget_from(&links, &code, &allowed, &url).await,
-        Err(()) => return invalid("If-Match must be `*` or urls in double quotes"),
+        Ok(Some(Condition::OneOf(allowed))) => retarget_if_one_of(&links, &code, &allowed, &url).await,
+        Err(()) => return invalid_request_response("If-Match must be `*` or urls in double quotes"),
     };
-    respond(answer, StatusCode::PRECONDITION_FAILED, || url.into_response())
+    respond(result, StatusCode::PRECONDITION_FAILED, || url.into_response())
 }
 
 /// How often a write with several allowed targets looks again when others write one of them in between.
-const ATTEMPTS: usize = 8;
+const MAX_CAS_ATTEMPTS: usize = 8;
 
 /// Re-targets a link whose target is one of these. Each try is one compare-and-set, and a refusal says what to try next: it is the
 /// last word only if the target is none of them.
-async fn retarget_from(links: &Shared, code: &str, allowed: &[String], url: &str) -> Result<Answer, Unavailable> {
+async fn retarget_if_one_of(
+    links: &SharedLinks,
+    code: &str,
+    allowed: &[String],
+    url: &str,
+) -> Result<WriteResult, Unavailable> {
     // No target is empty.
-    let mut old = allowed.first().map_or("", String::as_str);
-    for _ in 0..ATTEMPTS {
-        let answer = links.compare_and_set(code, old, url).await?;
-        let Answer::Refused(Some(current)) = &answer else { return Ok(answer) };
-        match allowed.iter().find(|one| *one == current) {
-            Some(present) if present != old => old = present,
-            _ => return Ok(answer),
+    let mut expected_url = allowed.first().map_or("", String::as_str);
+    for _ in 0..MAX_CAS_ATTEMPTS {
+        let result = links.compare_and_set(code, expected_url, url).await?;
+        let WriteResult::Refused(Some(current)) = &result else { return Ok(result) };
+        match allowed.iter().find(|allowed_url| *allowed_url == current) {
+            Some(matching_url) if matching_url != expected_url => expected_url = matching_url,
+            _ => return Ok(result),
         }
     }
-    Err(Unavailable::NoEffect(format!("others wrote {code} {ATTEMPTS} times in between")))
+    Err(Unavailable::NoEffect(format!("others wrote {code} {MAX_CAS_ATTEMPTS} times in between")))
 }
 
 /// `If-Match: *` fails where nothing is.
-fn refused_if_absent(answer: Answer) -> Answer {
-    if answer == Answer::Absent { Answer::Refused(None) } else { answer }
+fn refused_if_absent(result: WriteResult) -> WriteResult {
+    if result == WriteResult::Absent { WriteResult::Refused(None) } else { result }
 }
 
 /// A client may ask with `Cache-Control` for a copy of this node's own, or for none at all (RFC 9111, section 5.2.1). Who asks for
 /// the head alone does not follow the link.
-async fn follow(method: Method, State(links): State<Shared>, Name(code): Name, headers: HeaderMap) -> Response {
-    let followed = if method == Method::HEAD {
+async fn follow(method: Method, State(links): State<SharedLinks>, Name(code): Name, headers: HeaderMap) -> Response {
+    let result = if method == Method::HEAD {
         links.look(&code).await
-    } else if cache_control(&headers, "only-if-cached") {
+    } else if has_cache_directive(&headers, "only-if-cached") {
         links.follow_cached(&code).await
-    } else if cache_control(&headers, "no-cache") {
+    } else if has_cache_directive(&headers, "no-cache") {
         links.follow_fresh(&code).await
     } else {
         links.follow(&code).await
     };
-    match followed {
-        Ok(Some(target)) => found(target),
-        Ok(None) => absent(),
+    match result {
+        Ok(Some(target)) => redirect_response(target),
+        Ok(None) => not_found_response(),
         Err(unavailable) => unavailable.into_response(),
     }
 }
 
 /// The winner is followed; each sibling that was kept is named in a `Link` header of its own (RFC 8288).
-fn found(target: Target) -> Response {
+fn redirect_response(target: Target) -> Response {
     let mut response = (StatusCode::FOUND, [(header::LOCATION, target.url.clone())], target.url).into_response();
     for sibling in target.siblings {
         let link = HeaderValue::from_str(&format!("<{sibling}>; rel=\"alternate\""));
@@ -161,33 +172,33 @@ fn found(target: Target) -> Response {
     response
 }
 
-async fn aggregates(State(links): State<Shared>, Name(code): Name) -> Response {
+async fn aggregates(State(links): State<SharedLinks>, Name(code): Name) -> Response {
     match links.redirects(&code).await {
         Ok(redirects) => format!("Redirects: {redirects}").into_response(),
         Err(unavailable) => unavailable.into_response(),
     }
 }
 
-async fn delete(State(links): State<Shared>, Name(code): Name) -> Response {
+async fn delete(State(links): State<SharedLinks>, Name(code): Name) -> Response {
     respond(links.delete(&code).await, StatusCode::CONFLICT, || StatusCode::NO_CONTENT.into_response())
 }
 
-async fn transact(State(links): State<Shared>, body: Result<String, StringRejection>) -> Response {
+async fn transact(State(links): State<SharedLinks>, body: Result<String, StringRejection>) -> Response {
     let steps = body.map_err(|error| error.body_text()).and_then(|body| MicroOperation::parse(&body));
     let steps = match steps {
         Ok(steps) => steps,
-        Err(reason) => return invalid(&reason),
+        Err(reason) => return invalid_request_response(&reason),
     };
     match links.transact(steps).await {
-        Ok(Committed::Yes(results)) => {
+        Ok(TransactionResult::Yes(results)) => {
             ([(header::CONTENT_TYPE, "application/json")], results.to_string()).into_response()
         }
-        Ok(Committed::Aborted(reason)) => (StatusCode::CONFLICT, reason).into_response(),
+        Ok(TransactionResult::Aborted(reason)) => (StatusCode::CONFLICT, reason).into_response(),
         Err(unavailable) => unavailable.into_response(),
     }
 }
 
-async fn lock(State(links): State<Shared>, Name(name): Name) -> Response {
+async fn lock(State(links): State<SharedLinks>, Name(name): Name) -> Response {
     match links.lock(&name).await {
         Ok(Lock::Granted(token)) => token.to_string().into_response(),
         Ok(Lock::Held) => (StatusCode::CONFLICT, "held").into_response(),
@@ -196,61 +207,61 @@ async fn lock(State(links): State<Shared>, Name(name): Name) -> Response {
 }
 
 /// With `If-Match: "<token>"` the lock is given back only if that is its holder's token.
-async fn unlock(State(links): State<Shared>, Name(name): Name, headers: HeaderMap) -> Response {
-    let answer = match if_match(&headers) {
+async fn unlock(State(links): State<SharedLinks>, Name(name): Name, headers: HeaderMap) -> Response {
+    let result = match parse_if_match(&headers) {
         Ok(None) => links.unlock(&name, None).await,
         Ok(Some(Condition::Any)) => links.unlock(&name, None).await.map(refused_if_absent),
         Ok(Some(Condition::OneOf(tags))) => match tags.iter().map(|tag| tag.parse().ok()).collect::<Option<Vec<u64>>>()
         {
-            Some(tokens) => unlock_of(&links, &name, &tokens).await,
-            None => return invalid(NO_TOKEN),
+            Some(tokens) => unlock_with_any_token(&links, &name, &tokens).await,
+            None => return invalid_request_response(INVALID_TOKEN_MESSAGE),
         },
-        Err(()) => return invalid(NO_TOKEN),
+        Err(()) => return invalid_request_response(INVALID_TOKEN_MESSAGE),
     };
-    respond(answer, StatusCode::PRECONDITION_FAILED, || StatusCode::NO_CONTENT.into_response())
+    respond(result, StatusCode::PRECONDITION_FAILED, || StatusCode::NO_CONTENT.into_response())
 }
 
-const NO_TOKEN: &str = "If-Match must be `*` or fencing tokens in double quotes";
+const INVALID_TOKEN_MESSAGE: &str = "If-Match must be `*` or fencing tokens in double quotes";
 
 /// Gives a lock back if its holder has one of these tokens. A token that was refused once is never the holder's again.
-async fn unlock_of(links: &Shared, name: &str, tokens: &[u64]) -> Result<Answer, Unavailable> {
+async fn unlock_with_any_token(links: &SharedLinks, name: &str, tokens: &[u64]) -> Result<WriteResult, Unavailable> {
     // No token is 0: it is refused, and says who holds the lock.
-    let mut answer = if tokens.is_empty() { links.unlock(name, Some(0)).await? } else { Answer::Refused(None) };
+    let mut result = if tokens.is_empty() { links.unlock(name, Some(0)).await? } else { WriteResult::Refused(None) };
     for token in tokens {
-        answer = links.unlock(name, Some(*token)).await?;
-        if answer == Answer::Done {
+        result = links.unlock(name, Some(*token)).await?;
+        if result == WriteResult::Done {
             break;
         }
     }
-    Ok(answer)
+    Ok(result)
 }
 
 /// The answer to a write with a token; a stale one is answered with the newest.
-fn fenced(answer: Result<Fenced, Unavailable>, url: String) -> Response {
-    match answer {
-        Ok(Fenced::Done) => url.into_response(),
-        Ok(Fenced::Absent) => absent(),
-        Ok(Fenced::Stale(newest)) => (StatusCode::PRECONDITION_FAILED, newest.to_string()).into_response(),
+fn fenced_write_response(result: Result<FencedWriteResult, Unavailable>, url: String) -> Response {
+    match result {
+        Ok(FencedWriteResult::Done) => url.into_response(),
+        Ok(FencedWriteResult::Absent) => not_found_response(),
+        Ok(FencedWriteResult::Stale(newest)) => (StatusCode::PRECONDITION_FAILED, newest.to_string()).into_response(),
         Err(unavailable) => unavailable.into_response(),
     }
 }
 
-fn number(header: &HeaderValue) -> Option<u64> {
+fn parse_u64_header(header: &HeaderValue) -> Option<u64> {
     header.to_str().ok()?.parse().ok()
 }
 
 /// The url and the alias of a form, or what is wrong with it.
-fn target(form: Result<Form<Fields>, FormRejection>) -> Result<(String, Option<String>), String> {
+fn parse_link_form(form: Result<Form<LinkForm>, FormRejection>) -> Result<(String, Option<String>), String> {
     let Form(fields) = form.map_err(|error| error.body_text())?;
     let url = fields.url.ok_or("the form field `url` is missing")?;
     let (scheme, rest) = url.split_once("://").unwrap_or_default();
-    if !["http", "https"].iter().any(|known| scheme.eq_ignore_ascii_case(known)) {
+    if !["http", "https"].iter().any(|allowed_scheme| scheme.eq_ignore_ascii_case(allowed_scheme)) {
         return Err("the url must begin with http:// or https://".into());
     }
     if rest.is_empty() || rest.starts_with(['/', '?', '#']) {
         return Err("the url has no host".into());
     }
-    if url.len() > LONGEST_URL_BYTES {
+    if url.len() > MAX_URL_BYTES {
         return Err("the url is longer than 2048 bytes".into());
     }
     // No url has these (RFC 3986, appendix C), and they would end the url in a `Link` or an `If-Match`.
@@ -258,38 +269,40 @@ fn target(form: Result<Form<Fields>, FormRejection>) -> Result<(String, Option<S
         return Err("the url holds a character that must be percent-encoded".into());
     }
     let alias = fields.alias.filter(|alias| !alias.is_empty());
-    if alias.as_deref().is_some_and(|alias| !may_be_claimed(alias)) {
-        return Err(format!(
-            "an alias is 1 to {LONGEST_ALIAS_BYTES} letters, digits, `-`, `_`, `.` or `~`, and no route"
-        ));
+    if alias.as_deref().is_some_and(|alias| !is_valid_alias(alias)) {
+        return Err(format!("an alias is 1 to {MAX_ALIAS_BYTES} letters, digits, `-`, `_`, `.` or `~`, and no route"));
     }
     Ok((url, alias))
 }
 
 /// Whether `GET /alias` would lead to it: a path of one part that means nothing else.
-fn may_be_claimed(alias: &str) -> bool {
-    let plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.~".contains(&byte);
-    alias.len() <= LONGEST_ALIAS_BYTES && alias.bytes().all(plain) && !["txn", ".", ".."].contains(&alias)
+fn is_valid_alias(alias: &str) -> bool {
+    let is_unreserved = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.~".contains(&byte);
+    alias.len() <= MAX_ALIAS_BYTES && alias.bytes().all(is_unreserved) && !["txn", ".", ".."].contains(&alias)
 }
 
-/// The answer to a write; a refusal is answered `refused`, with the current url as the body.
-fn respond(answer: Result<Answer, Unavailable>, refused: StatusCode, done: impl FnOnce() -> Response) -> Response {
-    match answer {
-        Ok(Answer::Done) => done(),
-        Ok(Answer::Absent) => absent(),
-        Ok(Answer::Refused(current)) => (refused, current.unwrap_or_default()).into_response(),
+/// The answer to a write; a refusal is answered `refusal_status`, with the current url as the body.
+fn respond(
+    result: Result<WriteResult, Unavailable>,
+    refusal_status: StatusCode,
+    on_success: impl FnOnce() -> Response,
+) -> Response {
+    match result {
+        Ok(WriteResult::Done) => on_success(),
+        Ok(WriteResult::Absent) => not_found_response(),
+        Ok(WriteResult::Refused(current)) => (refusal_status, current.unwrap_or_default()).into_response(),
         Err(unavailable) => unavailable.into_response(),
     }
 }
 
-fn oops() -> Response {
+fn unknown_route_response() -> Response {
     (StatusCode::NOT_FOUND, "oops").into_response()
 }
 
-fn absent() -> Response {
+fn not_found_response() -> Response {
     (StatusCode::NOT_FOUND, "Not Found").into_response()
 }
 
-fn invalid(reason: &str) -> Response {
+fn invalid_request_response(reason: &str) -> Response {
     (StatusCode::UNPROCESSABLE_ENTITY, reason.to_owned()).into_response()
 }

@@ -5,7 +5,7 @@ use std::future::Future;
 use async_trait::async_trait;
 
 use super::machine::{Command, Outcome};
-use super::{Answer, Committed, Fenced, Links, Lock, MicroOperation, Target, Unavailable};
+use super::{FencedWriteResult, Links, Lock, MicroOperation, Target, TransactionResult, Unavailable, WriteResult};
 
 /// Has commands executed, wherever that is.
 pub(crate) trait Execute: Send + Sync + 'static {
@@ -16,41 +16,41 @@ pub(crate) trait Execute: Send + Sync + 'static {
     fn redirects(&self, code: &str) -> impl Future<Output = Result<u64, Unavailable>> + Send;
 }
 
-async fn written(links: &impl Execute, command: Command) -> Result<Answer, Unavailable> {
+async fn execute_write(links: &impl Execute, command: Command) -> Result<WriteResult, Unavailable> {
     match links.execute(command).await? {
-        Outcome::Written(answer) => Ok(answer),
-        other => Err(unexpected(&other)),
+        Outcome::Written(result) => Ok(result),
+        other => Err(unexpected_outcome(&other)),
     }
 }
 
 /// A node of another version, or a command whose session had ended: nobody can say what came of it.
-pub(crate) fn unexpected(outcome: &Outcome) -> Unavailable {
+pub(crate) fn unexpected_outcome(outcome: &Outcome) -> Unavailable {
     Unavailable::MayTakeEffect(format!("the answer was {outcome:?}"))
 }
 
 #[async_trait]
 impl<E: Execute> Links for E {
-    async fn create(&self, code: &str, url: &str) -> Result<Answer, Unavailable> {
-        written(self, Command::Create { code: code.into(), url: url.into() }).await
+    async fn create(&self, code: &str, url: &str) -> Result<WriteResult, Unavailable> {
+        execute_write(self, Command::Create { code: code.into(), url: url.into() }).await
     }
 
-    async fn claim(&self, alias: &str, url: &str) -> Result<Answer, Unavailable> {
-        written(self, Command::Claim { alias: alias.into(), url: url.into() }).await
+    async fn claim(&self, alias: &str, url: &str) -> Result<WriteResult, Unavailable> {
+        execute_write(self, Command::Claim { alias: alias.into(), url: url.into() }).await
     }
 
-    async fn retarget(&self, code: &str, url: &str) -> Result<Answer, Unavailable> {
-        written(self, Command::Retarget { code: code.into(), url: url.into() }).await
+    async fn retarget(&self, code: &str, url: &str) -> Result<WriteResult, Unavailable> {
+        execute_write(self, Command::Retarget { code: code.into(), url: url.into() }).await
     }
 
-    async fn compare_and_set(&self, code: &str, old: &str, new: &str) -> Result<Answer, Unavailable> {
-        written(self, Command::CompareAndSet { code: code.into(), old: old.into(), new: new.into() }).await
+    async fn compare_and_set(&self, code: &str, old: &str, new: &str) -> Result<WriteResult, Unavailable> {
+        execute_write(self, Command::CompareAndSet { code: code.into(), old: old.into(), new: new.into() }).await
     }
 
     /// A redirect is counted, so it is a command like any other.
     async fn follow(&self, code: &str) -> Result<Option<Target>, Unavailable> {
         match self.execute(Command::Follow { code: code.into() }).await? {
             Outcome::Target(target) => Ok(target.map(Target::from)),
-            other => Err(unexpected(&other)),
+            other => Err(unexpected_outcome(&other)),
         }
     }
 
@@ -58,32 +58,32 @@ impl<E: Execute> Links for E {
         Execute::redirects(self, code).await
     }
 
-    async fn delete(&self, code: &str) -> Result<Answer, Unavailable> {
-        written(self, Command::Delete { code: code.into() }).await
+    async fn delete(&self, code: &str) -> Result<WriteResult, Unavailable> {
+        execute_write(self, Command::Delete { code: code.into() }).await
     }
 
-    async fn transact(&self, steps: Vec<MicroOperation>) -> Result<Committed, Unavailable> {
+    async fn transact(&self, steps: Vec<MicroOperation>) -> Result<TransactionResult, Unavailable> {
         match self.execute(Command::Transact(steps)).await? {
             Outcome::Transaction(committed) => Ok(committed),
-            other => Err(unexpected(&other)),
+            other => Err(unexpected_outcome(&other)),
         }
     }
 
     async fn lock(&self, name: &str) -> Result<Lock, Unavailable> {
         match self.execute(Command::Lock { name: name.into() }).await? {
             Outcome::Lock(lock) => Ok(lock),
-            other => Err(unexpected(&other)),
+            other => Err(unexpected_outcome(&other)),
         }
     }
 
-    async fn unlock(&self, name: &str, token: Option<u64>) -> Result<Answer, Unavailable> {
-        written(self, Command::Unlock { name: name.into(), token }).await
+    async fn unlock(&self, name: &str, token: Option<u64>) -> Result<WriteResult, Unavailable> {
+        execute_write(self, Command::Unlock { name: name.into(), token }).await
     }
 
-    async fn retarget_fenced(&self, code: &str, token: u64, url: &str) -> Result<Fenced, Unavailable> {
+    async fn retarget_fenced(&self, code: &str, token: u64, url: &str) -> Result<FencedWriteResult, Unavailable> {
         match self.execute(Command::RetargetFenced { code: code.into(), token, url: url.into() }).await? {
             Outcome::Fenced(fenced) => Ok(fenced),
-            other => Err(unexpected(&other)),
+            other => Err(unexpected_outcome(&other)),
         }
     }
 }

@@ -12,33 +12,35 @@ pub(super) enum Condition {
 }
 
 /// The condition of a request, if it has one; an `Err` if it can't be read.
-pub(super) fn if_match(headers: &HeaderMap) -> Result<Option<Condition>, ()> {
+pub(super) fn parse_if_match(headers: &HeaderMap) -> Result<Option<Condition>, ()> {
     if !headers.contains_key(header::IF_MATCH) {
         return Ok(None);
     }
-    let items = items(headers, &header::IF_MATCH);
+    let items = list_items(headers, &header::IF_MATCH);
     if items == [b"*"] {
         return Ok(Some(Condition::Any));
     }
-    let strong = items.into_iter().filter(|item| !item.starts_with(b"W/\""));
-    let tags: Option<Vec<String>> = strong.map(unquote).collect();
+    let strong_tags = items.into_iter().filter(|item| !item.starts_with(b"W/\""));
+    let tags: Option<Vec<String>> = strong_tags.map(unquote).collect();
     tags.map(|tags| Some(Condition::OneOf(tags))).ok_or(())
 }
 
 /// Whether `Cache-Control` has this directive, in whatever case, with or without an argument.
-pub(super) fn cache_control(headers: &HeaderMap, directive: &str) -> bool {
-    let name = |item: &[u8]| item.split(|byte| *byte == b'=').next().unwrap_or_default().to_ascii_lowercase();
-    items(headers, &header::CACHE_CONTROL).into_iter().any(|item| name(item).trim_ascii() == directive.as_bytes())
+pub(super) fn has_cache_directive(headers: &HeaderMap, directive: &str) -> bool {
+    let directive_name = |item: &[u8]| item.split(|byte| *byte == b'=').next().unwrap_or_default().to_ascii_lowercase();
+    list_items(headers, &header::CACHE_CONTROL)
+        .into_iter()
+        .any(|item| directive_name(item).trim_ascii() == directive.as_bytes())
 }
 
 /// The items of all lines of a field: what stands between commas that are not in double quotes.
-fn items<'h>(headers: &'h HeaderMap, name: &HeaderName) -> Vec<&'h [u8]> {
+fn list_items<'h>(headers: &'h HeaderMap, name: &HeaderName) -> Vec<&'h [u8]> {
     let mut items = Vec::new();
     for line in headers.get_all(name) {
-        let mut quoted = false;
+        let mut in_quotes = false;
         let parts = line.as_bytes().split(|byte| {
-            quoted ^= *byte == b'"';
-            *byte == b',' && !quoted
+            in_quotes ^= *byte == b'"';
+            *byte == b',' && !in_quotes
         });
         items.extend(parts.map(<[u8]>::trim_ascii).filter(|item| !item.is_empty()));
     }
@@ -61,23 +63,24 @@ mod tests {
     }
 
     #[test]
-    fn directives_are_found_in_any_case_and_place_and_not_inside_of_arguments() {
-        let has = |lines: &[&'static str], directive| cache_control(&headers(&header::CACHE_CONTROL, lines), directive);
-        assert!(has(&["max-age=0, No-Cache"], "no-cache"));
-        assert!(has(&["max-age=0", "ONLY-IF-CACHED"], "only-if-cached"));
-        assert!(!has(&["note=\"a, no-cache\", no-cached"], "no-cache"));
-        assert!(!has(&[], "no-cache"));
+    fn matches_directives_case_insensitively_but_not_inside_arguments() {
+        let has_directive =
+            |lines: &[&'static str], directive| has_cache_directive(&headers(&header::CACHE_CONTROL, lines), directive);
+        assert!(has_directive(&["max-age=0, No-Cache"], "no-cache"));
+        assert!(has_directive(&["max-age=0", "ONLY-IF-CACHED"], "only-if-cached"));
+        assert!(!has_directive(&["note=\"a, no-cache\", no-cached"], "no-cache"));
+        assert!(!has_directive(&[], "no-cache"));
     }
 
     #[test]
-    fn a_condition_is_a_star_or_a_list_of_tags_of_which_weak_ones_match_nothing() {
-        let read = |lines: &[&'static str]| if_match(&headers(&header::IF_MATCH, lines));
+    fn parses_if_match_and_ignores_weak_tags() {
+        let parse = |lines: &[&'static str]| parse_if_match(&headers(&header::IF_MATCH, lines));
         let one_of = |tags: &[&str]| Ok(Some(Condition::OneOf(tags.iter().map(|tag| (*tag).to_owned()).collect())));
-        assert_eq!(read(&[]), Ok(None));
-        assert_eq!(read(&["*"]), Ok(Some(Condition::Any)));
-        assert_eq!(read(&["\"https://a/?b,c\" , W/\"d\"", "\"e\""]), one_of(&["https://a/?b,c", "e"]));
-        assert_eq!(read(&["W/\"d\""]), one_of(&[]));
-        assert_eq!(read(&["a"]), Err(()));
-        assert_eq!(read(&["\""]), Err(()));
+        assert_eq!(parse(&[]), Ok(None));
+        assert_eq!(parse(&["*"]), Ok(Some(Condition::Any)));
+        assert_eq!(parse(&["\"https://a/?b,c\" , W/\"d\"", "\"e\""]), one_of(&["https://a/?b,c", "e"]));
+        assert_eq!(parse(&["W/\"d\""]), one_of(&[]));
+        assert_eq!(parse(&["a"]), Err(()));
+        assert_eq!(parse(&["\""]), Err(()));
     }
 }

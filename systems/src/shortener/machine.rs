@@ -11,8 +11,8 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::transaction::{View, Write, codes, written};
-use super::{Answer, Committed, Fenced, Lock, MicroOperation, in_words};
+use super::transaction::{TransactionView, Write, accessed_codes, written_codes};
+use super::{FencedWriteResult, Lock, MicroOperation, TransactionResult, WriteResult, describe_link};
 use crate::node::monitor::states::StateLog;
 
 /// What can be done.
@@ -41,7 +41,7 @@ impl Command {
             | Command::Follow { code }
             | Command::RetargetFenced { code, .. }
             | Command::Delete { code } => BTreeSet::from([code.as_str()]),
-            Command::Transact(steps) => written(steps),
+            Command::Transact(steps) => written_codes(steps),
             Command::Lock { .. } | Command::Unlock { .. } => BTreeSet::new(),
         }
     }
@@ -50,10 +50,10 @@ impl Command {
 /// What came of it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) enum Outcome {
-    Written(Answer),
+    Written(WriteResult),
     Target(Option<String>),
-    Transaction(Committed),
-    Fenced(Fenced),
+    Transaction(TransactionResult),
+    Fenced(FencedWriteResult),
     Lock(Lock),
     Redirects(u64),
     /// Its node does not wait for it any more, and it took no effect now.
@@ -74,16 +74,16 @@ pub(crate) struct Proposal {
 
 /// All state.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Machine {
+pub(crate) struct StateMachine {
     links: BTreeMap<String, Link>,
     histories: BTreeMap<String, Vec<i64>>,
     locks: BTreeMap<String, u64>,
     /// The newest token that each link was written with. It outlives the link, as a holder may that comes late.
-    fences: BTreeMap<String, u64>,
+    fencing_tokens: BTreeMap<String, u64>,
     last_token: u64,
     sessions: BTreeMap<(Arc<str>, u64), Session>,
     /// Only without the rule that tells repeats: a command is done as often as the log has it.
-    forgets_sessions: bool,
+    skips_deduplication: bool,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -94,25 +94,25 @@ struct Link {
 
 #[derive(Clone, Debug, Default)]
 struct Session {
-    settled: u64,
+    settled_below: u64,
     outcomes: BTreeMap<u64, Outcome>,
 }
 
-impl Machine {
+impl StateMachine {
     /// One that does not know a command again.
-    pub(crate) fn without_sessions() -> Machine {
-        Machine { forgets_sessions: true, ..Machine::default() }
+    pub(crate) fn without_sessions() -> StateMachine {
+        StateMachine { skips_deduplication: true, ..StateMachine::default() }
     }
 
     /// Applies a command, unless it was applied before: then the outcome is the first one's.
     pub(crate) fn apply(&mut self, proposal: &Proposal) -> Outcome {
-        if self.forgets_sessions {
+        if self.skips_deduplication {
             return self.execute(&proposal.command);
         }
         let session = self.sessions.entry(proposal.session.clone()).or_default();
-        session.settled = session.settled.max(proposal.settled);
-        session.outcomes = session.outcomes.split_off(&session.settled);
-        if proposal.number < session.settled {
+        session.settled_below = session.settled_below.max(proposal.settled);
+        session.outcomes = session.outcomes.split_off(&session.settled_below);
+        if proposal.number < session.settled_below {
             return Outcome::Expired;
         }
         if let Some(outcome) = session.outcomes.get(&proposal.number) {
@@ -135,24 +135,24 @@ impl Machine {
     }
 
     /// Says what it holds of these links: a target with its redirects, or a history.
-    pub(crate) fn show<'c>(&self, codes: impl IntoIterator<Item = &'c str>, states: &StateLog) {
+    pub(crate) fn publish<'c>(&self, codes: impl IntoIterator<Item = &'c str>, states: &StateLog) {
         for code in codes {
-            let link = self.links.get(code).map(|link| in_words(&link.url, link.redirects));
+            let link = self.links.get(code).map(|link| describe_link(&link.url, link.redirects));
             let history = self.histories.get(code).map(|history| format!("{history:?}"));
-            states.holds(code, link.or(history));
+            states.record_value(code, link.or(history));
         }
     }
 
     /// Says the same of all.
-    pub(crate) fn show_all(&self, states: &StateLog) {
-        self.show(self.links.keys().chain(self.histories.keys()).map(String::as_str), states);
+    pub(crate) fn publish_all(&self, states: &StateLog) {
+        self.publish(self.links.keys().chain(self.histories.keys()).map(String::as_str), states);
     }
 
     /// Of each session, the latest command that this state knows of.
     pub(crate) fn latest_commands(&self) -> impl Iterator<Item = (String, (u64, u64))> {
         self.sessions.iter().map(|((node, incarnation), session)| {
             let latest = session.outcomes.last_key_value().map_or(0, |(number, _)| *number);
-            (format!("{node}/{incarnation}"), (latest.max(session.settled.saturating_sub(1)), 0))
+            (format!("{node}/{incarnation}"), (latest.max(session.settled_below.saturating_sub(1)), 0))
         })
     }
 
@@ -164,27 +164,27 @@ impl Machine {
     fn execute(&mut self, command: &Command) -> Outcome {
         match command {
             Command::Create { code, url } => Outcome::Written(match self.target(code) {
-                Some(current) if current != *url => Answer::Refused(Some(current)),
-                Some(_) => Answer::Done,
+                Some(current) if current != *url => WriteResult::Refused(Some(current)),
+                Some(_) => WriteResult::Done,
                 None => self.insert(code, url),
             }),
             Command::Claim { alias, url } => Outcome::Written(match self.target(alias) {
-                Some(current) => Answer::Refused(Some(current)),
+                Some(current) => WriteResult::Refused(Some(current)),
                 None => self.insert(alias, url),
             }),
             Command::Retarget { code, url } => Outcome::Written(match self.links.get(code) {
                 Some(_) => self.insert(code, url),
-                None => Answer::Absent,
+                None => WriteResult::Absent,
             }),
             Command::CompareAndSet { code, old, new } => Outcome::Written(match self.target(code) {
                 Some(current) if current == *old => self.insert(code, new),
-                current => Answer::Refused(current),
+                current => WriteResult::Refused(current),
             }),
             Command::Follow { code } => Outcome::Target(self.links.get_mut(code).map(|link| {
                 link.redirects += 1;
                 link.url.clone()
             })),
-            Command::Delete { code } => Outcome::Written(done_if(self.links.remove(code).is_some())),
+            Command::Delete { code } => Outcome::Written(done_or_absent(self.links.remove(code).is_some())),
             Command::Transact(steps) => Outcome::Transaction(self.transact(steps)),
             Command::RetargetFenced { code, token, url } => Outcome::Fenced(self.retarget_fenced(code, *token, url)),
             Command::Lock { name } => Outcome::Lock(self.lock(name)),
@@ -192,21 +192,21 @@ impl Machine {
         }
     }
 
-    fn insert(&mut self, code: &str, url: &str) -> Answer {
+    fn insert(&mut self, code: &str, url: &str) -> WriteResult {
         url.clone_into(&mut self.links.entry(code.to_owned()).or_default().url);
-        Answer::Done
+        WriteResult::Done
     }
 
-    fn transact(&mut self, steps: &[MicroOperation]) -> Committed {
-        let mut view = View::default();
-        for code in codes(steps) {
-            view.saw(code, self.target(code), self.history(code));
+    fn transact(&mut self, steps: &[MicroOperation]) -> TransactionResult {
+        let mut view = TransactionView::default();
+        for code in accessed_codes(steps) {
+            view.record_read(code, self.target(code), self.history(code));
         }
         match view.run(steps.to_vec()) {
-            Err(reason) => Committed::Aborted(reason),
+            Err(reason) => TransactionResult::Aborted(reason),
             Ok((results, writes)) => {
                 self.write(&writes);
-                Committed::Yes(results)
+                TransactionResult::Yes(results)
             }
         }
     }
@@ -221,15 +221,15 @@ impl Machine {
         }
     }
 
-    fn retarget_fenced(&mut self, code: &str, token: u64, url: &str) -> Fenced {
-        let Some(link) = self.links.get_mut(code) else { return Fenced::Absent };
-        let newest = self.fences.entry(code.to_owned()).or_default();
-        if *newest > token {
-            return Fenced::Stale(*newest);
+    fn retarget_fenced(&mut self, code: &str, token: u64, url: &str) -> FencedWriteResult {
+        let Some(link) = self.links.get_mut(code) else { return FencedWriteResult::Absent };
+        let newest_token = self.fencing_tokens.entry(code.to_owned()).or_default();
+        if *newest_token > token {
+            return FencedWriteResult::Stale(*newest_token);
         }
-        *newest = token;
+        *newest_token = token;
         url.clone_into(&mut link.url);
-        Fenced::Done
+        FencedWriteResult::Done
     }
 
     fn lock(&mut self, name: &str) -> Lock {
@@ -241,17 +241,17 @@ impl Machine {
         Lock::Granted(self.last_token)
     }
 
-    fn unlock(&mut self, name: &str, token: Option<u64>) -> Answer {
+    fn unlock(&mut self, name: &str, token: Option<u64>) -> WriteResult {
         let holder = self.locks.get(name).copied();
         match token {
-            Some(_) if token != holder => Answer::Refused(holder.map(|holder| holder.to_string())),
-            _ => done_if(self.locks.remove(name).is_some()),
+            Some(_) if token != holder => WriteResult::Refused(holder.map(|holder| holder.to_string())),
+            _ => done_or_absent(self.locks.remove(name).is_some()),
         }
     }
 }
 
-fn done_if(existed: bool) -> Answer {
-    if existed { Answer::Done } else { Answer::Absent }
+fn done_or_absent(existed: bool) -> WriteResult {
+    if existed { WriteResult::Done } else { WriteResult::Absent }
 }
 
 #[cfg(test)]
@@ -266,23 +266,23 @@ mod tests {
         Command::Follow { code: code.into() }
     }
 
-    fn with_link() -> Machine {
-        let mut machine = Machine::default();
+    fn machine_with_link() -> StateMachine {
+        let mut machine = StateMachine::default();
         machine.apply(&proposal(1, 1, Command::Claim { alias: "a".into(), url: "https://one".into() }));
         machine
     }
 
     #[test]
-    fn a_command_that_is_in_the_log_twice_takes_effect_once_and_has_one_outcome() {
-        let mut machine = with_link();
+    fn a_duplicate_command_applies_once_and_returns_the_same_outcome() {
+        let mut machine = machine_with_link();
         let first = machine.apply(&proposal(2, 1, follow("a")));
         assert_eq!(machine.apply(&proposal(2, 1, follow("a"))), first);
         assert_eq!(machine.redirects("a"), 1);
     }
 
     #[test]
-    fn a_command_that_nobody_waits_for_takes_no_effect_late() {
-        let mut machine = with_link();
+    fn an_expired_command_has_no_effect() {
+        let mut machine = machine_with_link();
         machine.apply(&proposal(4, 4, follow("a")));
         assert_eq!(machine.apply(&proposal(2, 1, follow("a"))), Outcome::Expired);
         assert_eq!(machine.redirects("a"), 1);
@@ -290,33 +290,33 @@ mod tests {
 
     #[test]
     fn an_aborted_transaction_changes_nothing() {
-        let mut machine = with_link();
+        let mut machine = machine_with_link();
         let write = MicroOperation::Write("a".into(), "https://two".into());
         let swap = MicroOperation::Swap("a".into(), "missing".into());
         let outcome = machine.apply(&proposal(2, 1, Command::Transact(vec![write, swap])));
-        assert!(matches!(outcome, Outcome::Transaction(Committed::Aborted(_))), "{outcome:?}");
+        assert!(matches!(outcome, Outcome::Transaction(TransactionResult::Aborted(_))), "{outcome:?}");
         assert_eq!(machine.target("a").as_deref(), Some("https://one"));
     }
 
     #[test]
-    fn a_holder_that_comes_late_is_refused_even_if_the_link_was_deleted_and_claimed_again() {
-        let mut machine = with_link();
+    fn rejects_a_stale_token_after_the_link_is_recreated() {
+        let mut machine = machine_with_link();
         let mut number = 1;
         let mut apply = |command| {
             number += 1;
             machine.apply(&proposal(number, 1, command))
         };
         let write = |token| Command::RetargetFenced { code: "a".into(), token, url: "https://two".into() };
-        assert_eq!(apply(write(2)), Outcome::Fenced(Fenced::Done));
+        assert_eq!(apply(write(2)), Outcome::Fenced(FencedWriteResult::Done));
         apply(Command::Delete { code: "a".into() });
-        assert_eq!(apply(write(2)), Outcome::Fenced(Fenced::Absent));
+        assert_eq!(apply(write(2)), Outcome::Fenced(FencedWriteResult::Absent));
         apply(Command::Claim { alias: "a".into(), url: "https://one".into() });
-        assert_eq!(apply(write(1)), Outcome::Fenced(Fenced::Stale(2)));
+        assert_eq!(apply(write(1)), Outcome::Fenced(FencedWriteResult::Stale(2)));
     }
 
     #[test]
-    fn tokens_of_locks_grow() {
-        let mut machine = Machine::default();
+    fn fencing_tokens_increase() {
+        let mut machine = StateMachine::default();
         let mut number = 0;
         let mut apply = |command| {
             number += 1;
@@ -326,23 +326,23 @@ mod tests {
         let unlock = |token| Command::Unlock { name: "l".into(), token };
         assert_eq!(apply(lock.clone()), Outcome::Lock(Lock::Granted(1)));
         assert_eq!(apply(lock.clone()), Outcome::Lock(Lock::Held));
-        assert_eq!(apply(unlock(Some(7))), Outcome::Written(Answer::Refused(Some("1".into()))));
-        assert_eq!(apply(unlock(Some(1))), Outcome::Written(Answer::Done));
-        assert_eq!(apply(unlock(Some(1))), Outcome::Written(Answer::Refused(None)));
+        assert_eq!(apply(unlock(Some(7))), Outcome::Written(WriteResult::Refused(Some("1".into()))));
+        assert_eq!(apply(unlock(Some(1))), Outcome::Written(WriteResult::Done));
+        assert_eq!(apply(unlock(Some(1))), Outcome::Written(WriteResult::Refused(None)));
         assert_eq!(apply(lock), Outcome::Lock(Lock::Granted(2)));
-        assert_eq!(apply(unlock(None)), Outcome::Written(Answer::Done));
+        assert_eq!(apply(unlock(None)), Outcome::Written(WriteResult::Done));
     }
 
     #[test]
-    fn a_link_refuses_a_token_that_is_older_than_one_before() {
-        let mut machine = with_link();
+    fn rejects_a_write_with_a_stale_token() {
+        let mut machine = machine_with_link();
         let mut write = |number, token| {
             let command = Command::RetargetFenced { code: "a".into(), token, url: format!("https://{token}") };
             machine.apply(&proposal(number, 1, command))
         };
-        assert_eq!(write(2, 5), Outcome::Fenced(Fenced::Done));
-        assert_eq!(write(3, 4), Outcome::Fenced(Fenced::Stale(5)));
-        assert_eq!(write(4, 5), Outcome::Fenced(Fenced::Done));
+        assert_eq!(write(2, 5), Outcome::Fenced(FencedWriteResult::Done));
+        assert_eq!(write(3, 4), Outcome::Fenced(FencedWriteResult::Stale(5)));
+        assert_eq!(write(4, 5), Outcome::Fenced(FencedWriteResult::Done));
         assert_eq!(machine.target("a").as_deref(), Some("https://5"));
     }
 }

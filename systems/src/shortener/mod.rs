@@ -19,13 +19,15 @@ mod transaction;
 
 #[doc(hidden)]
 pub use netsplit_runtime::clients::shortener as client;
-pub use netsplit_runtime::clients::shortener::{Answer, Fenced, Lock, code};
+pub use netsplit_runtime::clients::shortener::{FencedWriteResult, Lock, WriteResult, code};
 
 #[doc(hidden)]
 pub use crate::compat::shortener_aliases::*;
 
 pub use crate::net::call::Unavailable;
 
+#[doc(hidden)]
+pub use crate::compat::in_shortener::*;
 use async_trait::async_trait;
 use serde::{Deserialize, Serialize};
 
@@ -78,7 +80,7 @@ impl MicroOperation {
 
 /// The answer to a transaction.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub enum Committed {
+pub enum TransactionResult {
     /// It took effect as a whole; the micro-operations with their results.
     Yes(serde_json::Value),
     /// It took no effect, for this reason.
@@ -90,7 +92,7 @@ pub enum Committed {
 #[expect(unused_variables, reason = "the default implementations ignore their arguments")]
 pub trait Links: Send + Sync + 'static {
     /// Creates `code` → `url`; refused if the code has another target.
-    async fn create(&self, code: &str, url: &str) -> Result<Answer, Unavailable>;
+    async fn create(&self, code: &str, url: &str) -> Result<WriteResult, Unavailable>;
 
     /// The target of a link; counts a redirect.
     async fn follow(&self, code: &str) -> Result<Option<Target>, Unavailable>;
@@ -109,65 +111,65 @@ pub trait Links: Send + Sync + 'static {
     async fn look(&self, code: &str) -> Result<Option<Target>, Unavailable> {
         // No target is empty: this is refused, and says what there is.
         match self.compare_and_set(code, "", "").await {
-            Ok(Answer::Refused(current)) => Ok(current.map(Target::from)),
-            Ok(Answer::Absent | Answer::Done) => Ok(None),
+            Ok(WriteResult::Refused(current)) => Ok(current.map(Target::from)),
+            Ok(WriteResult::Absent | WriteResult::Done) => Ok(None),
             Err(Unavailable::MayTakeEffect(reason)) => Err(Unavailable::NoEffect(reason)),
             Err(other) => Err(other),
         }
     }
 
     /// Creates `alias` → `url`; refused if the alias exists, whatever its target.
-    async fn claim(&self, alias: &str, url: &str) -> Result<Answer, Unavailable> {
-        not_offered("claiming an alias")
+    async fn claim(&self, alias: &str, url: &str) -> Result<WriteResult, Unavailable> {
+        unsupported("claiming an alias")
     }
 
     /// Re-targets a link that exists.
-    async fn retarget(&self, code: &str, url: &str) -> Result<Answer, Unavailable> {
-        not_offered("re-targeting a link")
+    async fn retarget(&self, code: &str, url: &str) -> Result<WriteResult, Unavailable> {
+        unsupported("re-targeting a link")
     }
 
     /// Re-targets a link whose target is `old`.
-    async fn compare_and_set(&self, code: &str, old: &str, new: &str) -> Result<Answer, Unavailable> {
-        not_offered("If-Match")
+    async fn compare_and_set(&self, code: &str, old: &str, new: &str) -> Result<WriteResult, Unavailable> {
+        unsupported("If-Match")
     }
 
     /// How often a link was followed.
     async fn redirects(&self, code: &str) -> Result<u64, Unavailable> {
-        not_offered("counting redirects")
+        unsupported("counting redirects")
     }
 
     /// Deletes a link that exists.
-    async fn delete(&self, code: &str) -> Result<Answer, Unavailable> {
-        not_offered("deleting a link")
+    async fn delete(&self, code: &str) -> Result<WriteResult, Unavailable> {
+        unsupported("deleting a link")
     }
 
     /// Runs micro-operations as one.
-    async fn transact(&self, steps: Vec<MicroOperation>) -> Result<Committed, Unavailable> {
-        not_offered("a transaction")
+    async fn transact(&self, steps: Vec<MicroOperation>) -> Result<TransactionResult, Unavailable> {
+        unsupported("a transaction")
     }
 
     /// Takes a lock.
     async fn lock(&self, name: &str) -> Result<Lock, Unavailable> {
-        not_offered("a lock")
+        unsupported("a lock")
     }
 
     /// Gives a lock back; with a token only if that is its holder's.
-    async fn unlock(&self, name: &str, token: Option<u64>) -> Result<Answer, Unavailable> {
-        not_offered("a lock")
+    async fn unlock(&self, name: &str, token: Option<u64>) -> Result<WriteResult, Unavailable> {
+        unsupported("a lock")
     }
 
     /// Re-targets a link that exists, unless a write with a newer token did before.
-    async fn retarget_fenced(&self, code: &str, token: u64, url: &str) -> Result<Fenced, Unavailable> {
-        not_offered("a fencing token")
+    async fn retarget_fenced(&self, code: &str, token: u64, url: &str) -> Result<FencedWriteResult, Unavailable> {
+        unsupported("a fencing token")
     }
 }
 
-fn not_offered<T>(what: &'static str) -> Result<T, Unavailable> {
-    Err(Unavailable::NotOffered(what))
+fn unsupported<T>(feature: &'static str) -> Result<T, Unavailable> {
+    Err(Unavailable::NotOffered(feature))
 }
 
 /// A target with its redirects, as a reader of the run sees them.
-fn in_words(url: &str, redirects: u64) -> String {
+fn describe_link(url: &str, redirects: u64) -> String {
     if redirects == 0 { url.to_owned() } else { format!("{url}, followed {redirects} times") }
 }
 
@@ -176,7 +178,7 @@ mod tests {
     use super::code;
 
     #[test]
-    fn codes_are_the_published_ones() {
+    fn codes_match_the_published_examples() {
         for (url, expected) in [
             ("https://elixiroutlaws.com", "m9HS_w"),
             ("https://keathley.io", "FcghcA"),

@@ -20,18 +20,18 @@ use crate::node::{REDIS, REDIS_PORT, spawn};
 pub(crate) struct Pool {
     net: Net,
     idle: Arc<Mutex<Vec<MultiplexedConnection>>>,
-    deadline: Duration,
+    timeout: Duration,
 }
 
-/// A connection that is one request's own; only [`Lease::done`] gives it back.
+/// A connection that is one request's own; only [`Lease::release`] gives it back.
 pub(crate) struct Lease<'p> {
     pool: &'p Pool,
     connection: MultiplexedConnection,
 }
 
 impl Pool {
-    pub(crate) fn new(net: Net, deadline: Duration) -> Pool {
-        Pool { net, idle: Arc::default(), deadline }
+    pub(crate) fn new(net: Net, timeout: Duration) -> Pool {
+        Pool { net, idle: Arc::default(), timeout }
     }
 
     /// A connection; an `Err` says that nothing was sent.
@@ -47,11 +47,11 @@ impl Pool {
     async fn connect(&self) -> Result<MultiplexedConnection, Unavailable> {
         let no_effect = |error: &dyn std::fmt::Display| Unavailable::NoEffect(format!("Redis is not reached: {error}"));
         let redis: Arc<str> = REDIS.into();
-        let stream = self.net.connect(&redis, REDIS_PORT, self.deadline).await.map_err(|error| no_effect(&error))?;
-        let config = AsyncConnectionConfig::new().set_response_timeout(Some(self.deadline));
+        let stream = self.net.connect(&redis, REDIS_PORT, self.timeout).await.map_err(|error| no_effect(&error))?;
+        let config = AsyncConnectionConfig::new().set_response_timeout(Some(self.timeout));
         let info = RedisConnectionInfo::default();
-        let opening = MultiplexedConnection::new_with_config(&info, stream, config);
-        let (connection, driver) = tokio::time::timeout(self.deadline, opening)
+        let handshake = MultiplexedConnection::new_with_config(&info, stream, config);
+        let (connection, driver) = tokio::time::timeout(self.timeout, handshake)
             .await
             .map_err(|error| no_effect(&error))?
             .map_err(|error| no_effect(&error))?;
@@ -63,23 +63,23 @@ impl Pool {
 impl Lease<'_> {
     /// Runs one command; an `Err` says what is known of its effect.
     pub(crate) async fn run<T: FromRedisValue>(&mut self, command: &Cmd) -> Result<T, Unavailable> {
-        command.query_async(&mut self.connection).await.map_err(|error| unavailable(&error))
+        command.query_async(&mut self.connection).await.map_err(|error| classify_error(&error))
     }
 
     /// Runs commands as one transaction. Redis does not undo the others when one of them fails, so that a refusal says nothing
     /// of their effect.
-    pub(crate) async fn run_all<T: FromRedisValue>(&mut self, commands: &Pipeline) -> Result<T, Unavailable> {
-        commands.query_async(&mut self.connection).await.map_err(|error| in_doubt(unavailable(&error)))
+    pub(crate) async fn run_pipeline<T: FromRedisValue>(&mut self, commands: &Pipeline) -> Result<T, Unavailable> {
+        commands.query_async(&mut self.connection).await.map_err(|error| as_unknown_outcome(classify_error(&error)))
     }
 
     /// Gives the connection back for another request: call it only when every reply has come.
-    pub(crate) fn done(self) {
+    pub(crate) fn release(self) {
         self.pool.idle.lock().expect("the mutex is not poisoned").push(self.connection);
     }
 }
 
 /// A command that got a reply is not lost; anything else may have been sent.
-fn unavailable(error: &RedisError) -> Unavailable {
+fn classify_error(error: &RedisError) -> Unavailable {
     match error.code() {
         Some(code) => Unavailable::NoEffect(format!("Redis refused: {code} {}", error.detail().unwrap_or_default())),
         None => Unavailable::MayTakeEffect(format!("no answer from Redis: {error}")),
@@ -87,7 +87,7 @@ fn unavailable(error: &RedisError) -> Unavailable {
 }
 
 /// The failure of a part of something whose other parts may have an effect.
-pub(crate) fn in_doubt(error: Unavailable) -> Unavailable {
+pub(crate) fn as_unknown_outcome(error: Unavailable) -> Unavailable {
     match error {
         Unavailable::NoEffect(reason) => Unavailable::MayTakeEffect(reason),
         other => other,
@@ -95,7 +95,7 @@ pub(crate) fn in_doubt(error: Unavailable) -> Unavailable {
 }
 
 /// The failure of a command without any effect.
-pub(crate) fn harmless<T>(reply: Result<T, Unavailable>) -> Result<T, Unavailable> {
+pub(crate) fn fail_without_effect<T>(reply: Result<T, Unavailable>) -> Result<T, Unavailable> {
     reply.map_err(|error| match error {
         Unavailable::MayTakeEffect(reason) => Unavailable::NoEffect(reason),
         other => other,

@@ -6,46 +6,46 @@ use std::sync::{Arc, Mutex};
 
 /// The numbers of one session; clones give out the same ones.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Numbers(Arc<Mutex<Open>>);
+pub(crate) struct SequenceNumbers(Arc<Mutex<SessionState>>);
 
 #[derive(Debug, Default)]
-struct Open {
-    awaited: BTreeSet<u64>,
-    last: u64,
+struct SessionState {
+    pending: BTreeSet<u64>,
+    last_number: u64,
 }
 
 /// A command that somebody waits for, until this is dropped.
 #[derive(Debug)]
-pub(crate) struct Awaited {
-    numbers: Numbers,
+pub(crate) struct PendingCommand {
+    numbers: SequenceNumbers,
     pub(crate) number: u64,
 }
 
-impl Numbers {
+impl SequenceNumbers {
     /// A number of its own for a command, and the lowest that somebody waits for.
-    pub(crate) fn next(&self) -> (Awaited, u64) {
-        let mut open = self.0.lock().expect("the mutex is not poisoned");
-        open.last += 1;
-        let number = open.last;
-        open.awaited.insert(number);
-        let settled = open.awaited.first().copied().unwrap_or(number);
-        (Awaited { numbers: self.clone(), number }, settled)
+    pub(crate) fn next(&self) -> (PendingCommand, u64) {
+        let mut state = self.0.lock().expect("the mutex is not poisoned");
+        state.last_number += 1;
+        let number = state.last_number;
+        state.pending.insert(number);
+        let lowest_pending = state.pending.first().copied().unwrap_or(number);
+        (PendingCommand { numbers: self.clone(), number }, lowest_pending)
     }
 }
 
-impl Drop for Awaited {
+impl Drop for PendingCommand {
     fn drop(&mut self) {
-        self.numbers.0.lock().expect("the mutex is not poisoned").awaited.remove(&self.number);
+        self.numbers.0.lock().expect("the mutex is not poisoned").pending.remove(&self.number);
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::Numbers;
+    use super::SequenceNumbers;
 
     #[test]
-    fn what_nobody_waits_for_any_more_is_settled() {
-        let numbers = Numbers::default();
+    fn dropped_commands_count_as_settled() {
+        let numbers = SequenceNumbers::default();
         let (first, settled) = numbers.next();
         assert_eq!((first.number, settled), (1, 1));
         let (second, settled) = numbers.next();

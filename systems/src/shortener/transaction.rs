@@ -10,16 +10,16 @@ use super::MicroOperation;
 
 /// What a transaction has read, with its own writes applied.
 #[derive(Debug, Default)]
-pub(crate) struct View {
-    seen: BTreeMap<String, Seen>,
+pub(crate) struct TransactionView {
+    links: BTreeMap<String, LinkState>,
     writes: Vec<Write>,
 }
 
 /// A link as a transaction sees it.
 #[derive(Debug, Default)]
-struct Seen {
+struct LinkState {
     target: Option<String>,
-    appended: Vec<i64>,
+    history: Vec<i64>,
 }
 
 /// What a transaction changes.
@@ -32,14 +32,14 @@ pub(crate) enum Write {
 }
 
 /// The links that `steps` name, each once.
-pub(crate) fn codes(steps: &[MicroOperation]) -> BTreeSet<&str> {
+pub(crate) fn accessed_codes(steps: &[MicroOperation]) -> BTreeSet<&str> {
     steps.iter().flat_map(MicroOperation::codes).collect()
 }
 
 /// The links that `steps` write.
-pub(crate) fn written(steps: &[MicroOperation]) -> BTreeSet<&str> {
-    let writing = steps.iter().filter(|step| !matches!(step, MicroOperation::Read(_)));
-    writing.flat_map(MicroOperation::codes).collect()
+pub(crate) fn written_codes(steps: &[MicroOperation]) -> BTreeSet<&str> {
+    let write_steps = steps.iter().filter(|step| !matches!(step, MicroOperation::Read(_)));
+    write_steps.flat_map(MicroOperation::codes).collect()
 }
 
 impl Write {
@@ -55,15 +55,15 @@ impl MicroOperation {
     fn codes(&self) -> Vec<&str> {
         match self {
             MicroOperation::Read(code) | MicroOperation::Write(code, _) | MicroOperation::Append(code, _) => vec![code],
-            MicroOperation::Swap(one, other) => vec![one, other],
+            MicroOperation::Swap(first_code, second_code) => vec![first_code, second_code],
         }
     }
 }
 
-impl View {
+impl TransactionView {
     /// Notes what was read of a link.
-    pub(crate) fn saw(&mut self, code: &str, target: Option<String>, appended: Vec<i64>) {
-        self.seen.insert(code.to_owned(), Seen { target, appended });
+    pub(crate) fn record_read(&mut self, code: &str, target: Option<String>, history: Vec<i64>) {
+        self.links.insert(code.to_owned(), LinkState { target, history });
     }
 
     /// Every step with its result, and what is to be written if all of it still is as it was read; an `Err` says why the
@@ -76,36 +76,38 @@ impl View {
     fn apply(&mut self, step: MicroOperation) -> Result<Value, String> {
         match step {
             MicroOperation::Read(code) => {
-                let seen = self.of(&code);
-                let value = if seen.appended.is_empty() { json!(seen.target) } else { json!(seen.appended) };
+                let link = self.link_mut(&code);
+                let value = if link.history.is_empty() { json!(link.target) } else { json!(link.history) };
                 Ok(json!(["r", code, value]))
             }
             MicroOperation::Write(code, url) => {
-                self.target(&code, &url);
+                self.set_target(&code, &url);
                 Ok(json!(["w", code, url]))
             }
             MicroOperation::Append(code, value) => {
-                self.of(&code).appended.push(value);
+                self.link_mut(&code).history.push(value);
                 self.writes.push(Write::Appended(code.clone(), value));
                 Ok(json!(["append", code, value]))
             }
-            MicroOperation::Swap(one, other) => {
-                let (Some(a), Some(b)) = (self.of(&one).target.clone(), self.of(&other).target.clone()) else {
-                    return Err(format!("{one} or {other} does not exist"));
+            MicroOperation::Swap(first_code, second_code) => {
+                let (Some(first_url), Some(second_url)) =
+                    (self.link_mut(&first_code).target.clone(), self.link_mut(&second_code).target.clone())
+                else {
+                    return Err(format!("{first_code} or {second_code} does not exist"));
                 };
-                self.target(&one, &b);
-                self.target(&other, &a);
-                Ok(json!(["swap", one, other]))
+                self.set_target(&first_code, &second_url);
+                self.set_target(&second_code, &first_url);
+                Ok(json!(["swap", first_code, second_code]))
             }
         }
     }
 
-    fn target(&mut self, code: &str, url: &str) {
-        self.of(code).target = Some(url.to_owned());
+    fn set_target(&mut self, code: &str, url: &str) {
+        self.link_mut(code).target = Some(url.to_owned());
         self.writes.push(Write::Target(code.to_owned(), url.to_owned()));
     }
 
-    fn of(&mut self, code: &str) -> &mut Seen {
-        self.seen.entry(code.to_owned()).or_default()
+    fn link_mut(&mut self, code: &str) -> &mut LinkState {
+        self.links.entry(code.to_owned()).or_default()
     }
 }

@@ -9,8 +9,8 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, put};
 
-use super::{Question, Reply, Supervisor};
-use crate::membership::DEADLINE;
+use super::{Reply, Request, Supervisor};
+use crate::membership::HEARTBEAT_TIMEOUT;
 use crate::net::call::{CallError, Unavailable};
 use crate::net::json;
 
@@ -18,8 +18,8 @@ use crate::net::json;
 pub(super) fn router(supervisor: Supervisor) -> Router {
     Router::new()
         .route("/children/{child}", put(start))
-        .route("/children/{child}/jobs", get(done).post(work))
-        .route("/children/{child}/nodes", get(nodes))
+        .route("/children/{child}/jobs", get(list_completed_jobs).post(submit_job))
+        .route("/children/{child}/nodes", get(list_nodes))
         .fallback(|| async { (StatusCode::NOT_FOUND, "oops") })
         .with_state(supervisor)
 }
@@ -27,51 +27,51 @@ pub(super) fn router(supervisor: Supervisor) -> Router {
 /// Starts the child where it belongs, or finds it started.
 async fn start(State(supervisor): State<Supervisor>, Path(child): Path<String>) -> Response {
     let view = supervisor.view();
-    let node = view.find(&child).unwrap_or_else(|| view.home(&child));
-    answer(supervisor.pass_on(node, Question::Start(child)).await)
+    let node = view.locate(&child).unwrap_or_else(|| view.assigned_node(&child));
+    to_response(supervisor.forward(node, Request::Start(child)).await)
 }
 
-async fn work(State(supervisor): State<Supervisor>, Path(child): Path<String>, job: String) -> Response {
+async fn submit_job(State(supervisor): State<Supervisor>, Path(child): Path<String>, job: String) -> Response {
     let Ok(job) = job.parse() else {
         return (StatusCode::UNPROCESSABLE_ENTITY, "a job is a whole number").into_response();
     };
-    answer(supervisor.ask_child(&child, Question::Work(child.clone(), job)).await)
+    to_response(supervisor.forward_to_child(&child, Request::Work(child.clone(), job)).await)
 }
 
-async fn done(State(supervisor): State<Supervisor>, Path(child): Path<String>) -> Response {
-    answer(supervisor.ask_child(&child, Question::Done(child.clone())).await)
+async fn list_completed_jobs(State(supervisor): State<Supervisor>, Path(child): Path<String>) -> Response {
+    to_response(supervisor.forward_to_child(&child, Request::Done(child.clone())).await)
 }
 
 /// All nodes that say that they run the child, as far as this one hears them.
-async fn nodes(State(supervisor): State<Supervisor>, Path(child): Path<String>) -> Response {
+async fn list_nodes(State(supervisor): State<Supervisor>, Path(child): Path<String>) -> Response {
     let view = supervisor.view();
-    json::answer(&view.nodes_of(&child))
+    json::response(&view.nodes_running(&child))
 }
 
 impl Supervisor {
     /// Passes a request on to the child, wherever it runs.
-    async fn ask_child(&self, child: &str, question: Question) -> Result<Reply, Unavailable> {
-        match self.view().find(child) {
-            Some(node) => self.pass_on(node, question).await,
+    async fn forward_to_child(&self, child: &str, request: Request) -> Result<Reply, Unavailable> {
+        match self.view().locate(child) {
+            Some(node) => self.forward(node, request).await,
             None => Err(Unavailable::NoEffect(format!("{child} runs nowhere"))),
         }
     }
 
-    async fn pass_on(&self, node: &Arc<str>, question: Question) -> Result<Reply, Unavailable> {
-        if *node == self.me {
-            return Ok(self.answer(&self.me, question).await);
+    async fn forward(&self, node: &Arc<str>, request: Request) -> Result<Reply, Unavailable> {
+        if *node == self.node_id {
+            return Ok(self.handle_request(&self.node_id, request).await);
         }
-        self.peers.ask(node, question, 3 * DEADLINE).await.map_err(|error| match error {
-            CallError::Lost(why) => Unavailable::MayTakeEffect(why),
-            CallError::NotSent(why) | CallError::Refused(why) => Unavailable::NoEffect(why),
+        self.peers.request(node, request, 3 * HEARTBEAT_TIMEOUT).await.map_err(|error| match error {
+            CallError::Lost(reason) => Unavailable::MayTakeEffect(reason),
+            CallError::NotSent(reason) | CallError::Refused(reason) => Unavailable::NoEffect(reason),
         })
     }
 }
 
-fn answer(reply: Result<Reply, Unavailable>) -> Response {
+fn to_response(reply: Result<Reply, Unavailable>) -> Response {
     match reply {
-        Ok(Reply::Ok) => json::answer(&true),
-        Ok(Reply::Jobs(done)) => json::answer(&done),
+        Ok(Reply::Ok) => json::response(&true),
+        Ok(Reply::Jobs(jobs)) => json::response(&jobs),
         Ok(Reply::NotHere) => Unavailable::NoEffect("the child has just moved".to_owned()).into_response(),
         Ok(Reply::NotCopied) => {
             Unavailable::MayTakeEffect("the next node has no copy of that yet".to_owned()).into_response()

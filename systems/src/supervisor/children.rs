@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use serde::{Deserialize, Serialize};
 
 use crate::node::disk::{Disk, DiskError};
-use crate::node::journal::{BadJournal, Journal};
+use crate::node::journal::{Journal, JournalError};
 
 /// The jobs that a child has done, by their numbers.
 pub(super) type Jobs = BTreeSet<u64>;
@@ -17,23 +17,23 @@ pub(super) type Jobs = BTreeSet<u64>;
 /// A child, as a node knows it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Child {
-    pub(super) saved: Saved,
+    pub(super) saved: PersistentChild,
     /// How often it was handed to this node: whoever took it in between has promised to run it.
-    taken: u64,
+    takeover_count: u64,
     /// Who has a copy of all that it has done.
-    pub(super) copied_to: Option<Arc<str>>,
+    pub(super) backup_node: Option<Arc<str>>,
 }
 
 /// What the disk keeps of a child.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Saved {
+pub(super) struct PersistentChild {
     pub(super) done: Jobs,
     pub(super) runs: bool,
 }
 
 /// How a child takes the state that is handed to it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Joining {
+pub(super) enum MergeStrategy {
     /// It has done what either of the two has.
     Merge,
     /// It forgets its own.
@@ -44,16 +44,17 @@ pub(super) enum Joining {
 #[derive(Clone, Debug)]
 pub(super) struct Children {
     state: Arc<Mutex<BTreeMap<String, Child>>>,
-    journal: Journal<(String, Saved)>,
+    journal: Journal<(String, PersistentChild)>,
 }
 
 impl Children {
-    /// Begins with what the disk kept; what ran here runs again if the node `resumes`.
-    pub(super) fn open(disk: &Disk, resumes: bool) -> Result<Children, BadJournal> {
+    /// Begins with what the disk kept; what ran here runs again if the node `resume_children`.
+    pub(super) fn open(disk: &Disk, resume_children: bool) -> Result<Children, JournalError> {
         let (journal, records) = Journal::open(disk, "children")?;
-        let latest: BTreeMap<String, Saved> = records.into_iter().collect();
-        let begin = |saved: Saved| Saved { runs: saved.runs && resumes, ..saved };
-        let records: Vec<(String, Saved)> = latest.into_iter().map(|(name, saved)| (name, begin(saved))).collect();
+        let latest: BTreeMap<String, PersistentChild> = records.into_iter().collect();
+        let restore = |saved: PersistentChild| PersistentChild { runs: saved.runs && resume_children, ..saved };
+        let records: Vec<(String, PersistentChild)> =
+            latest.into_iter().map(|(name, saved)| (name, restore(saved))).collect();
         journal.rewrite(&records)?;
         let children = records.into_iter().map(|(name, saved)| (name, Child { saved, ..Child::default() }));
         Ok(Children { state: Arc::new(Mutex::new(children.collect())), journal })
@@ -73,12 +74,12 @@ impl Children {
 
     /// Starts a child with what is known of it here.
     pub(super) fn start(&self, name: &str) -> Result<(), DiskError> {
-        self.change(name, |child| child.saved.runs = true)
+        self.update(name, |child| child.saved.runs = true)
     }
 
     /// Has a child do a job; `false` if it does not run here.
-    pub(super) fn work(&self, name: &str, job: u64) -> Result<bool, DiskError> {
-        self.change(name, |child| {
+    pub(super) fn run_job(&self, name: &str, job: u64) -> Result<bool, DiskError> {
+        self.update(name, |child| {
             if child.saved.runs {
                 child.saved.done.insert(job);
             }
@@ -87,35 +88,36 @@ impl Children {
     }
 
     /// Takes note of what a child has done elsewhere, where it runs.
-    pub(super) fn copy(&self, name: &str, done: &Jobs) -> Result<(), DiskError> {
-        self.change(name, |child| child.saved.done.extend(done))
+    pub(super) fn merge_backup(&self, name: &str, jobs: &Jobs) -> Result<(), DiskError> {
+        self.update(name, |child| child.saved.done.extend(jobs))
     }
 
     /// Runs a child from now on that another node hands over, with what it has done there.
-    pub(super) fn take(&self, name: &str, done: Jobs, joining: Joining) -> Result<(), DiskError> {
-        self.change(name, |child| {
-            match joining {
-                Joining::Merge => child.saved.done.extend(done),
-                Joining::Replace => child.saved.done = done,
+    pub(super) fn take_over(&self, name: &str, jobs: Jobs, merge_strategy: MergeStrategy) -> Result<(), DiskError> {
+        self.update(name, |child| {
+            match merge_strategy {
+                MergeStrategy::Merge => child.saved.done.extend(jobs),
+                MergeStrategy::Replace => child.saved.done = jobs,
             }
             child.saved.runs = true;
-            child.taken += 1;
+            child.takeover_count += 1;
         })
     }
 
-    /// Ends a child if nothing has happened to it since it was as `before`; its state stays as a copy.
-    pub(super) fn end(&self, name: &str, before: &Child) -> Result<bool, DiskError> {
-        self.change(name, |child| {
-            let is_same = (&child.saved.done, child.taken) == (&before.saved.done, before.taken);
-            child.saved.runs &= !is_same;
-            is_same
+    /// Ends a child if nothing has happened to it since it was as `snapshot`; its state stays as a copy.
+    pub(super) fn stop_if_unchanged(&self, name: &str, snapshot: &Child) -> Result<bool, DiskError> {
+        self.update(name, |child| {
+            let is_unchanged =
+                (&child.saved.done, child.takeover_count) == (&snapshot.saved.done, snapshot.takeover_count);
+            child.saved.runs &= !is_unchanged;
+            is_unchanged
         })
     }
 
     /// Takes note that a node has a copy of this state; of an older one it is none.
-    pub(super) fn copied(&self, name: &str, done: &Jobs, to: Arc<str>) {
-        if let Some(child) = self.state().get_mut(name).filter(|child| child.saved.done == *done) {
-            child.copied_to = Some(to);
+    pub(super) fn mark_backed_up(&self, name: &str, jobs: &Jobs, backup_node: Arc<str>) {
+        if let Some(child) = self.state().get_mut(name).filter(|child| child.saved.done == *jobs) {
+            child.backup_node = Some(backup_node);
         }
     }
 
@@ -124,17 +126,17 @@ impl Children {
         self.journal.sync().await
     }
 
-    fn change<R>(&self, name: &str, change: impl FnOnce(&mut Child) -> R) -> Result<R, DiskError> {
+    fn update<R>(&self, name: &str, change: impl FnOnce(&mut Child) -> R) -> Result<R, DiskError> {
         let mut state = self.state();
         let mut child = state.get(name).cloned().unwrap_or_default();
-        let before = child.saved.clone();
-        let changed = change(&mut child);
-        if child.saved != before {
+        let old_state = child.saved.clone();
+        let result = change(&mut child);
+        if child.saved != old_state {
             self.journal.append(&(name.to_owned(), child.saved.clone()))?;
-            child.copied_to = None;
+            child.backup_node = None;
         }
         state.insert(name.to_owned(), child);
-        Ok(changed)
+        Ok(result)
     }
 
     fn state(&self) -> MutexGuard<'_, BTreeMap<String, Child>> {
@@ -144,48 +146,51 @@ impl Children {
 
 #[cfg(test)]
 mod tests {
-    use super::{Children, Jobs, Joining};
+    use super::{Children, Jobs, MergeStrategy};
     use crate::node::disk::SimulatedDisk;
 
     /// A child `c` that runs here and has done job 1.
-    fn running(disk: &SimulatedDisk) -> Children {
+    fn with_running_child(disk: &SimulatedDisk) -> Children {
         let children = Children::open(&disk.disk(), true).unwrap();
         children.start("c").unwrap();
-        assert_eq!(children.work("c", 1), Ok(true));
+        assert_eq!(children.run_job("c", 1), Ok(true));
         children
     }
 
     #[test]
-    fn a_child_has_done_what_either_of_two_had() {
-        let children = running(&SimulatedDisk::default());
+    fn takeover_merges_both_sets_of_jobs() {
+        let children = with_running_child(&SimulatedDisk::default());
         for _ in 0..2 {
-            children.take("c", Jobs::from([2, 3]), Joining::Merge).unwrap();
+            children.take_over("c", Jobs::from([2, 3]), MergeStrategy::Merge).unwrap();
             assert_eq!(children.get("c").saved.done, Jobs::from([1, 2, 3]));
         }
     }
 
     #[test]
-    fn a_child_that_went_on_while_it_was_handed_over_is_not_ended() {
-        let children = running(&SimulatedDisk::default());
-        let before = children.get("c");
-        children.work("c", 2).unwrap();
-        assert_eq!(children.end("c", &before), Ok(false));
-        let before = children.get("c");
-        children.take("c", Jobs::new(), Joining::Merge).unwrap();
-        assert_eq!(children.end("c", &before), Ok(false), "this node has agreed to run the child");
-        assert_eq!(children.end("c", &children.get("c")), Ok(true));
-        assert_eq!(children.work("c", 3), Ok(false), "the child runs on another node");
+    fn a_child_that_changed_during_handoff_is_not_stopped() {
+        let children = with_running_child(&SimulatedDisk::default());
+        let snapshot = children.get("c");
+        children.run_job("c", 2).unwrap();
+        assert_eq!(children.stop_if_unchanged("c", &snapshot), Ok(false));
+        let snapshot = children.get("c");
+        children.take_over("c", Jobs::new(), MergeStrategy::Merge).unwrap();
+        assert_eq!(children.stop_if_unchanged("c", &snapshot), Ok(false), "this node has agreed to run the child");
+        assert_eq!(children.stop_if_unchanged("c", &children.get("c")), Ok(true));
+        assert_eq!(children.run_job("c", 3), Ok(false), "the child runs on another node");
         assert_eq!(children.get("c").saved.done, Jobs::from([1, 2]), "the node keeps a backup copy");
     }
 
     #[test]
-    fn what_ran_before_a_restart_runs_after_it_with_all_that_it_had_done() {
+    fn a_child_resumes_with_its_jobs_after_a_restart() {
         let disk = SimulatedDisk::default();
-        let children = running(&disk);
-        children.copy("d", &Jobs::from([7])).unwrap();
-        let after = Children::open(&disk.disk(), true).unwrap();
-        assert_eq!(after.names(), children.names());
-        assert_eq!([after.get("c").saved, after.get("d").saved], [children.get("c").saved, children.get("d").saved]);
-        assert!(after.get("c").saved.runs && !after.get("d").saved.runs);
+        let children = with_running_child(&disk);
+        children.merge_backup("d", &Jobs::from([7])).unwrap();
+        let reopened = Children::open(&disk.disk(), true).unwrap();
+        assert_eq!(reopened.names(), children.names());
+        assert_eq!(
+            [reopened.get("c").saved, reopened.get("d").saved],
+            [children.get("c").saved, children.get("d").saved]
+        );
+        assert!(reopened.get("c").saved.runs && !reopened.get("d").saved.runs);
     }
 }

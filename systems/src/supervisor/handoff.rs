@@ -6,156 +6,165 @@ use std::time::Duration;
 
 use tokio::time::{Instant, timeout};
 
-use super::children::{Jobs, Joining};
-use super::placement::{Duty, View};
+use super::children::{Jobs, MergeStrategy};
+use super::placement::{Action, ClusterView};
 use super::weakened::Rule;
-use super::{JOB, Question, Reply, Supervisor, job_of};
-use crate::membership::DEADLINE;
+use super::{JOB_LABEL, Reply, Request, Supervisor, job_key};
+use crate::membership::HEARTBEAT_TIMEOUT;
 use crate::node::disk::DiskError;
 use crate::node::spawn;
 
 /// How long a node that was just started waits for the others before it starts what it sees nowhere.
-const SYNC: Duration = Duration::from_secs(1);
+const STARTUP_SYNC_DELAY: Duration = Duration::from_secs(1);
 
 /// How long it waits before it looks again for what is left to do.
-const AGAIN: Duration = Duration::from_millis(100);
+const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 
 impl Supervisor {
     /// Does for every child what the view of this node asks for, whenever that changes, and again if it did not work out.
     pub(super) async fn supervise(self) {
-        let (begun, mut changes) = (Instant::now(), self.roster.changes());
+        let (start_time, mut changes) = (Instant::now(), self.roster.subscribe());
         let mut last_seen: BTreeMap<String, Arc<str>> = BTreeMap::new();
         loop {
-            for (node, children) in self.roster.shown() {
+            for (node, children) in self.roster.visible_peer_states() {
                 last_seen.extend(children.into_iter().map(|child| (child, node.clone())));
             }
             let view = self.view();
-            let known: BTreeSet<String> = last_seen.keys().cloned().chain(self.children.names().0).collect();
-            for child in known {
-                match view.duty(&child) {
-                    Duty::Start if begun.elapsed() >= SYNC => self.start_again(&child, last_seen.get(&child)).await,
-                    Duty::HandOver(home) if self.is_to_hand_over(&child, &home, &view) => {
-                        self.begin(&child, self.clone().hand_over(child.clone(), home));
+            let known_children: BTreeSet<String> = last_seen.keys().cloned().chain(self.children.names().0).collect();
+            for child in known_children {
+                match view.action_for(&child) {
+                    Action::Start if start_time.elapsed() >= STARTUP_SYNC_DELAY => {
+                        self.restart_child(&child, last_seen.get(&child)).await
                     }
-                    Duty::Run(next @ Some(_)) if self.children.get(&child).copied_to != next => {
-                        self.begin(&child, self.clone().copy_again(child.clone()));
+                    Action::HandOff(home) if self.should_hand_off(&child, &home, &view) => {
+                        self.spawn_for_child(&child, self.clone().hand_off(child.clone(), home));
+                    }
+                    Action::Run(next @ Some(_)) if self.children.get(&child).backup_node != next => {
+                        self.spawn_for_child(&child, self.clone().refresh_backup(child.clone()));
                     }
                     _ => {}
                 }
             }
-            let _either = timeout(AGAIN, changes.changed()).await;
+            let _wakeup = timeout(RETRY_INTERVAL, changes.changed()).await;
         }
     }
 
     /// Starts a child that runs nowhere any more, with the copy that this node has.
-    async fn start_again(&self, child: &str, last: Option<&Arc<str>>) {
-        let gone = last.map_or_else(String::new, |node| format!(" because its node {node} is down"));
-        tracing::info!("starts {child}{gone}");
-        self.checked(self.children.start(child)).await;
+    async fn restart_child(&self, child: &str, last_node: Option<&Arc<str>>) {
+        let reason = last_node.map_or_else(String::new, |node| format!(" because its node {node} is down"));
+        tracing::info!("starts {child}{reason}");
+        self.ok_or_fail_stop(self.children.start(child)).await;
         self.publish();
     }
 
-    fn is_to_hand_over(&self, child: &str, home: &Arc<str>, view: &View) -> bool {
+    fn should_hand_off(&self, child: &str, home: &Arc<str>, view: &ClusterView) -> bool {
         // Deliberate bug in `supervisor-both-stay`.
-        self.without != Some(Rule::OneStays) || !view.nodes_of(child).contains(&home)
+        self.disabled_rule != Some(Rule::StopDuplicates) || !view.nodes_running(child).contains(&home)
     }
 
     /// Does something for a child, unless something is being done for it.
-    fn begin(&self, child: &str, work: impl Future<Output = ()> + 'static) {
-        let (under_way, child) = (self.under_way.clone(), child.to_owned());
-        if under_way.lock().expect("the mutex is not poisoned").insert(child.clone()) {
+    fn spawn_for_child(&self, child: &str, task: impl Future<Output = ()> + 'static) {
+        let (in_progress, child) = (self.in_progress.clone(), child.to_owned());
+        if in_progress.lock().expect("the mutex is not poisoned").insert(child.clone()) {
             spawn(async move {
-                work.await;
-                under_way.lock().expect("the mutex is not poisoned").remove(&child);
+                task.await;
+                in_progress.lock().expect("the mutex is not poisoned").remove(&child);
             });
         }
     }
 
     /// Gives a child to the node that is to run it, and ends it here, unless it went on in the meantime: then it is not over.
-    async fn hand_over(self, child: String, home: Arc<str>) {
-        let before = self.children.get(&child);
+    async fn hand_off(self, child: String, home: Arc<str>) {
+        let snapshot = self.children.get(&child);
         // Deliberate bug in `supervisor-no-handoff`.
-        let done = if self.without == Some(Rule::HandOver) { Jobs::new() } else { before.saved.done.clone() };
-        let take_over = Question::TakeOver(child.clone(), done.clone());
-        let Ok(Reply::Ok) = self.peers.ask(&home, take_over, 2 * DEADLINE).await else { return };
-        self.rely(&home, &child, &done);
-        if self.checked(self.children.end(&child, &before)).await {
+        let jobs =
+            if self.disabled_rule == Some(Rule::HandOffState) { Jobs::new() } else { snapshot.saved.done.clone() };
+        let request = Request::TakeOver(child.clone(), jobs.clone());
+        let Ok(Reply::Ok) = self.peers.request(&home, request, 2 * HEARTBEAT_TIMEOUT).await else { return };
+        self.report_reliance(&home, &child, &jobs);
+        if self.ok_or_fail_stop(self.children.stop_if_unchanged(&child, &snapshot)).await {
             tracing::info!("hands off {child} to {home} and stops it");
             self.publish();
         }
     }
 
     /// Runs a child from now on that `from` hands over, durably: `from` forgets it.
-    async fn take_over(&self, from: &str, child: &str, done: Jobs) {
-        let runs = self.children.get(child).saved.runs;
+    async fn take_over(&self, from: &str, child: &str, jobs: Jobs) {
+        let was_running = self.children.get(child).saved.runs;
         // Deliberate bug in `supervisor-replaces`.
-        let joining = if self.without == Some(Rule::Merge) { Joining::Replace } else { Joining::Merge };
-        tracing::info!("{} {child} with the state from {from}", if runs { "merges" } else { "starts" });
-        self.checked(self.children.take(child, done, joining)).await;
+        let merge_strategy =
+            if self.disabled_rule == Some(Rule::Merge) { MergeStrategy::Replace } else { MergeStrategy::Merge };
+        tracing::info!("{} {child} with the state from {from}", if was_running { "merges" } else { "starts" });
+        self.ok_or_fail_stop(self.children.take_over(child, jobs, merge_strategy)).await;
         self.publish();
         self.sync().await;
     }
 
     /// Starts a child here, if it does not run anywhere.
-    async fn start_here(&self, child: &str) -> Reply {
-        if self.view().find(child).is_none() {
+    async fn handle_start(&self, child: &str) -> Reply {
+        if self.view().locate(child).is_none() {
             tracing::info!("starts {child}");
-            self.checked(self.children.start(child)).await;
+            self.ok_or_fail_stop(self.children.start(child)).await;
             self.publish();
         }
-        self.keep(child).await
+        self.persist_and_back_up(child).await
     }
 
     /// Has a child do a job that runs here.
-    async fn work_here(&self, child: &str, job: u64) -> Reply {
-        if self.checked(self.children.work(child, job)).await { self.keep(child).await } else { Reply::NotHere }
+    async fn handle_job(&self, child: &str, job: u64) -> Reply {
+        if self.ok_or_fail_stop(self.children.run_job(child, job)).await {
+            self.persist_and_back_up(child).await
+        } else {
+            Reply::NotHere
+        }
     }
 
     /// What a child has done that runs here: on the disk before it is told, since whoever hears of it relies on it.
-    async fn done_here(&self, child: &str) -> Reply {
+    async fn handle_list_jobs(&self, child: &str) -> Reply {
         let saved = self.children.get(child).saved;
         self.sync().await;
         if saved.runs { Reply::Jobs(saved.done) } else { Reply::NotHere }
     }
 
     /// Has what a child has done on this disk, and at the node that runs it next.
-    async fn keep(&self, child: &str) -> Reply {
-        let ((), is_copied) = futures::join!(self.sync(), self.copy(child));
+    async fn persist_and_back_up(&self, child: &str) -> Reply {
+        let ((), is_copied) = futures::join!(self.sync(), self.back_up(child));
         if is_copied { Reply::Ok } else { Reply::NotCopied }
     }
 
     /// Sends what a child has done to the node that runs it next; `false` if it does not say that its disk has it.
-    async fn copy(&self, child: &str) -> bool {
-        let Some(next) = self.view().next(child).cloned() else { return true };
-        let done = self.children.get(child).saved.done;
-        let reply = self.peers.ask(&next, Question::Copy(child.to_owned(), done.clone()), DEADLINE).await;
+    async fn back_up(&self, child: &str) -> bool {
+        let Some(backup_node) = self.view().backup_node(child).cloned() else { return true };
+        let jobs = self.children.get(child).saved.done;
+        let reply =
+            self.peers.request(&backup_node, Request::Copy(child.to_owned(), jobs.clone()), HEARTBEAT_TIMEOUT).await;
         let is_copied = matches!(reply, Ok(Reply::Ok));
         if is_copied {
-            self.rely(&next, child, &done);
-            self.children.copied(child, &done, next);
+            self.report_reliance(&backup_node, child, &jobs);
+            self.children.mark_backed_up(child, &jobs, backup_node);
         }
         is_copied
     }
 
     /// The same for a child whose next node is another than before.
-    async fn copy_again(self, child: String) {
+    async fn refresh_backup(self, child: String) {
         // If it did not work out it is still to be done.
-        let _is_copied = self.copy(&child).await;
+        let _is_copied = self.back_up(&child).await;
     }
 
     /// Answers another supervisor.
-    pub(super) async fn answer(&self, from: &str, question: Question) -> Reply {
-        match question {
-            Question::Start(child) => self.start_here(&child).await,
-            Question::Work(child, job) => self.work_here(&child, job).await,
-            Question::Done(child) => self.done_here(&child).await,
-            Question::Copy(child, done) => {
-                self.checked(self.children.copy(&child, &done)).await;
+    pub(super) async fn handle_request(&self, from: &str, request: Request) -> Reply {
+        match request {
+            Request::Start(child) => self.handle_start(&child).await,
+            Request::Work(child, job) => self.handle_job(&child, job).await,
+            Request::Done(child) => self.handle_list_jobs(&child).await,
+            Request::Copy(child, jobs) => {
+                self.ok_or_fail_stop(self.children.merge_backup(&child, &jobs)).await;
                 self.sync().await;
                 Reply::Ok
             }
-            Question::TakeOver(child, done) => {
-                self.take_over(from, &child, done).await;
+            Request::TakeOver(child, jobs) => {
+                self.take_over(from, &child, jobs).await;
                 Reply::Ok
             }
         }
@@ -164,26 +173,26 @@ impl Supervisor {
     /// Tells everybody which children run here, if that is news.
     pub(super) fn publish(&self) {
         let running = self.children.names().1;
-        if self.roster.own(|own| *own != running) {
-            self.roster.change(|own| *own = running);
+        if self.roster.with_local(|announced| *announced != running) {
+            self.roster.update_local(|announced| *announced = running);
         }
     }
 
-    fn rely(&self, node: &Arc<str>, child: &str, done: &Jobs) {
-        for job in done {
-            self.monitor.rely(node, JOB, &job_of(child, *job), (1, 0));
+    fn report_reliance(&self, node: &Arc<str>, child: &str, jobs: &Jobs) {
+        for job in jobs {
+            self.monitor.record_acknowledged(node, JOB_LABEL, &job_key(child, *job), (1, 0));
         }
     }
 
     async fn sync(&self) {
         // Deliberate bug in `supervisor-no-fsync`.
-        if self.without != Some(Rule::Sync) {
-            self.checked(self.children.sync().await).await;
+        if self.disabled_rule != Some(Rule::Sync) {
+            self.ok_or_fail_stop(self.children.sync().await).await;
         }
     }
 
     /// What the disk gave: a node whose disk has failed ends.
-    async fn checked<T>(&self, result: Result<T, DiskError>) -> T {
-        self.fail_stop.checked(result).await
+    async fn ok_or_fail_stop<T>(&self, result: Result<T, DiskError>) -> T {
+        self.fail_stop.unwrap_or_halt(result).await
     }
 }

@@ -46,16 +46,16 @@ use std::sync::{Arc, Mutex};
 use futures::future::try_join;
 use serde::{Deserialize, Serialize};
 
-use crate::membership::roster::{Heard, Monitor, Roster, Say};
+use crate::membership::roster::{DeadNodePolicy, Roster, RosterRequest, RosterResponse};
 use crate::net::http;
 use crate::net::peers::{self, Peers};
 use crate::node::fail_stop::FailStop;
 use crate::node::monitor::InvariantMonitor;
 use crate::node::{Node, NodeFuture, spawn};
-use crate::system::story::Story;
+use crate::system::description::SystemDescription;
 use crate::system::{Claim, Level, MINIMUM, Offer, System};
 use children::{Children, Jobs};
-use placement::{LastRing, View};
+use placement::{ClusterView, RingCache};
 use weakened::Rule;
 
 /// The system: soon after a death every child runs, soon after a heal each runs once, and no acknowledged work is lost.
@@ -68,7 +68,7 @@ pub const SUPERVISOR: System = System {
     redis: None,
     leads: false,
     claims: &[Claim { level: Level::Eventual, under: MINIMUM, weakened: false }],
-    story: Story {
+    story: SystemDescription {
         mechanism: "A hash ring of the live nodes assigns each child process to one node. A job is acknowledged once \
                     it is on disk on that node and on the next node in the ring. The next node restarts the child \
                     from its backup if the first node fails. When the ring changes, the old node hands off the \
@@ -81,11 +81,11 @@ pub const SUPERVISOR: System = System {
 };
 
 /// The names of the children that a node runs: what it tells all others of itself.
-type Own = BTreeSet<String>;
+type RunningChildren = BTreeSet<String>;
 
 /// What a supervisor asks another.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-enum Question {
+enum Request {
     /// Start this child, which belongs to you.
     Start(String),
     /// Have your child do this job.
@@ -112,85 +112,87 @@ enum Reply {
 /// What comes in on the port for peers: the roster's messages, or a supervisor's.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(untagged)]
-enum Asked {
-    Roster(Say<Own>),
-    Supervisor(Question),
+enum PeerRequest {
+    Roster(RosterRequest<RunningChildren>),
+    Supervisor(Request),
 }
 
 /// What goes out in return.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(untagged)]
-enum Answered {
-    Roster(Heard),
+enum PeerReply {
+    Roster(RosterResponse),
     Supervisor(Reply),
 }
 
 /// A node; clones are the same.
 #[derive(Clone, Debug)]
 struct Supervisor {
-    me: Arc<str>,
-    roster: Roster<Own>,
-    ring: LastRing,
+    node_id: Arc<str>,
+    roster: Roster<RunningChildren>,
+    ring: RingCache,
     children: Children,
     /// Children that are being handed over or copied.
-    under_way: Arc<Mutex<BTreeSet<String>>>,
-    peers: Peers<Question, Reply>,
+    in_progress: Arc<Mutex<BTreeSet<String>>>,
+    peers: Peers<Request, Reply>,
     fail_stop: FailStop,
     monitor: InvariantMonitor,
     /// The rule that this variant leaves out.
-    without: Option<Rule>,
+    disabled_rule: Option<Rule>,
 }
 
 /// What others rely on that a node's disk has, as the monitor names it.
-const JOB: &str = "completed job";
+const JOB_LABEL: &str = "completed job";
 
 /// The name of a job among those of all children.
-fn job_of(child: &str, job: u64) -> String {
+fn job_key(child: &str, job: u64) -> String {
     format!("{child}/{job}")
 }
 
 impl Supervisor {
     /// The cluster as this node sees it now.
-    fn view(&self) -> View {
-        let mut running: BTreeMap<Arc<str>, Own> = self.roster.shown().into_iter().collect();
-        running.insert(self.me.clone(), self.children.names().1);
-        self.ring.view(&self.me, running)
+    fn view(&self) -> ClusterView {
+        let mut running: BTreeMap<Arc<str>, RunningChildren> = self.roster.visible_peer_states().into_iter().collect();
+        running.insert(self.node_id.clone(), self.children.names().1);
+        self.ring.view(&self.node_id, running)
     }
 }
 
-fn start(node: Node, without: Option<Rule>) -> NodeFuture {
+fn start(node: Node, disabled_rule: Option<Rule>) -> NodeFuture {
     Box::pin(async move {
         // Deliberate bug in `supervisor-no-resume`.
-        let children = Children::open(&node.disk, without != Some(Rule::Resume))?;
-        let kept = |job: &str| {
+        let children = Children::open(&node.disk, disabled_rule != Some(Rule::Resume))?;
+        let recovered_job = |job: &str| {
             let (child, job) = job.rsplit_once('/')?;
             children.get(child).saved.done.contains(&job.parse().ok()?).then_some((1, 0))
         };
-        node.board.recover(&node.id, JOB, kept);
+        node.board.check_recovered(&node.id, JOB_LABEL, recovered_job);
         let supervisor = Supervisor {
-            me: node.id.clone(),
-            roster: Roster::begin(&node, Monitor::Removes).await?,
-            ring: LastRing::default(),
+            node_id: node.id.clone(),
+            roster: Roster::start(&node, DeadNodePolicy::Remove).await?,
+            ring: RingCache::default(),
             children,
-            under_way: Arc::default(),
-            peers: Peers::of(&node),
+            in_progress: Arc::default(),
+            peers: Peers::new(&node),
             fail_stop: FailStop::new(),
             monitor: node.board.clone(),
-            without,
+            disabled_rule,
         };
         supervisor.publish();
         spawn(supervisor.clone().supervise());
-        let serving = supervisor.clone();
-        let answer = move |from: Arc<str>, asked: Asked| {
-            let supervisor = serving.clone();
+        let server_supervisor = supervisor.clone();
+        let handler = move |from: Arc<str>, peer_request: PeerRequest| {
+            let supervisor = server_supervisor.clone();
             async move {
-                match asked {
-                    Asked::Roster(say) => Answered::Roster(supervisor.roster.heard(from, say)),
-                    Asked::Supervisor(question) => Answered::Supervisor(supervisor.answer(&from, question).await),
+                match peer_request {
+                    PeerRequest::Roster(message) => PeerReply::Roster(supervisor.roster.handle_request(from, message)),
+                    PeerRequest::Supervisor(request) => {
+                        PeerReply::Supervisor(supervisor.handle_request(&from, request).await)
+                    }
                 }
             }
         };
-        let serve = try_join(peers::serve(&node, answer), http::serve(&node.net, api::router(supervisor.clone())));
-        supervisor.fail_stop.guard(async { serve.await.map(|_| ()) }).await
+        let servers = try_join(peers::serve(&node, handler), http::serve(&node.net, api::router(supervisor.clone())));
+        supervisor.fail_stop.guard(async { servers.await.map(|_| ()) }).await
     })
 }

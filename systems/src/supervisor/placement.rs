@@ -7,8 +7,8 @@ use crate::hash_ring::Ring;
 
 /// The cluster as one node sees it.
 #[derive(Clone, Debug)]
-pub(super) struct View {
-    me: Arc<str>,
+pub(super) struct ClusterView {
+    node_id: Arc<str>,
     /// Every node that answers, this one among them, with the children that it runs.
     running: BTreeMap<Arc<str>, BTreeSet<String>>,
     ring: Arc<Ring>,
@@ -16,76 +16,78 @@ pub(super) struct View {
 
 /// What a node has to do for a child.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Duty {
+pub(super) enum Action {
     /// It belongs here, and nobody runs it.
     Start,
     /// It runs here, and belongs there.
-    HandOver(Arc<str>),
+    HandOff(Arc<str>),
     /// It runs here, where it belongs: this node, if there is another, runs it next and is to have a copy.
     Run(Option<Arc<str>>),
     /// It is another's.
     None,
 }
 
-impl View {
+impl ClusterView {
     /// Who is to run the child.
-    pub(super) fn home(&self, child: &str) -> &Arc<str> {
+    pub(super) fn assigned_node(&self, child: &str) -> &Arc<str> {
         self.ring.owner(child)
     }
 
     /// Who is to run it if this node dies.
-    pub(super) fn next(&self, child: &str) -> Option<&Arc<str>> {
-        self.ring.next_owner(child, &self.me)
+    pub(super) fn backup_node(&self, child: &str) -> Option<&Arc<str>> {
+        self.ring.next_owner(child, &self.node_id)
     }
 
     /// All nodes that say that they run it.
-    pub(super) fn nodes_of(&self, child: &str) -> Vec<&Arc<str>> {
+    pub(super) fn nodes_running(&self, child: &str) -> Vec<&Arc<str>> {
         self.running.iter().filter(|(_, children)| children.contains(child)).map(|(node, _)| node).collect()
     }
 
     /// Whom to ask for it: this node if it runs here, else where it belongs, else wherever it runs.
-    pub(super) fn find(&self, child: &str) -> Option<&Arc<str>> {
-        self.nodes_of(child).into_iter().min_by_key(|node| (**node != self.me, *node != self.home(child)))
+    pub(super) fn locate(&self, child: &str) -> Option<&Arc<str>> {
+        self.nodes_running(child)
+            .into_iter()
+            .min_by_key(|node| (**node != self.node_id, *node != self.assigned_node(child)))
     }
 
     /// What this node has to do for the child.
-    pub(super) fn duty(&self, child: &str) -> Duty {
-        let (home, runs_here) = (self.home(child), self.running[&self.me].contains(child));
-        match (*home == self.me, runs_here) {
-            (true, true) => Duty::Run(self.next(child).cloned()),
-            (false, true) => Duty::HandOver(home.clone()),
-            (true, false) if self.nodes_of(child).is_empty() => Duty::Start,
-            (_, false) => Duty::None,
+    pub(super) fn action_for(&self, child: &str) -> Action {
+        let (home, runs_here) = (self.assigned_node(child), self.running[&self.node_id].contains(child));
+        match (*home == self.node_id, runs_here) {
+            (true, true) => Action::Run(self.backup_node(child).cloned()),
+            (false, true) => Action::HandOff(home.clone()),
+            (true, false) if self.nodes_running(child).is_empty() => Action::Start,
+            (_, false) => Action::None,
         }
     }
 }
 
 /// The ring of the nodes that were seen last, since it takes a while to make one; clones are the same.
 #[derive(Clone, Debug, Default)]
-pub(super) struct LastRing(Arc<Mutex<RingOf>>);
+pub(super) struct RingCache(Arc<Mutex<CachedRing>>);
 
 #[derive(Debug)]
-struct RingOf {
+struct CachedRing {
     nodes: Vec<Arc<str>>,
     ring: Arc<Ring>,
 }
 
 /// Of nobody.
-impl Default for RingOf {
-    fn default() -> RingOf {
-        RingOf { nodes: Vec::new(), ring: Arc::new(Ring::of(&[])) }
+impl Default for CachedRing {
+    fn default() -> CachedRing {
+        CachedRing { nodes: Vec::new(), ring: Arc::new(Ring::new(&[])) }
     }
 }
 
-impl LastRing {
-    /// How the cluster looks to `me`, where these nodes answer and run these children.
-    pub(super) fn view(&self, me: &Arc<str>, running: BTreeMap<Arc<str>, BTreeSet<String>>) -> View {
+impl RingCache {
+    /// How the cluster looks to `node_id`, where these nodes answer and run these children.
+    pub(super) fn view(&self, node_id: &Arc<str>, running: BTreeMap<Arc<str>, BTreeSet<String>>) -> ClusterView {
         let nodes: Vec<Arc<str>> = running.keys().cloned().collect();
-        let mut last = self.0.lock().expect("the mutex is not poisoned");
-        if last.nodes != nodes {
-            *last = RingOf { ring: Arc::new(Ring::of(&nodes)), nodes };
+        let mut cached = self.0.lock().expect("the mutex is not poisoned");
+        if cached.nodes != nodes {
+            *cached = CachedRing { ring: Arc::new(Ring::new(&nodes)), nodes };
         }
-        View { me: me.clone(), running, ring: last.ring.clone() }
+        ClusterView { node_id: node_id.clone(), running, ring: cached.ring.clone() }
     }
 }
 
@@ -93,45 +95,49 @@ impl LastRing {
 mod tests {
     use super::*;
 
-    /// What `me` sees where `up` answer and `at` run the child `c`.
-    fn view(me: &str, up: &[&str], at: &[&str]) -> View {
-        let children = |node: &&str| if at.contains(node) { BTreeSet::from(["c".to_owned()]) } else { BTreeSet::new() };
-        LastRing::default().view(&me.into(), up.iter().map(|node| (Arc::from(*node), children(node))).collect())
+    /// What `node_id` sees where `reachable` answer and `running_on` run the child `c`.
+    fn view(node_id: &str, reachable: &[&str], running_on: &[&str]) -> ClusterView {
+        let children =
+            |node: &&str| if running_on.contains(node) { BTreeSet::from(["c".to_owned()]) } else { BTreeSet::new() };
+        RingCache::default()
+            .view(&node_id.into(), reachable.iter().map(|node| (Arc::from(*node), children(node))).collect())
     }
 
-    const ALL: [&str; 3] = ["n1", "n2", "n3"];
+    const ALL_NODES: [&str; 3] = ["n1", "n2", "n3"];
 
     #[test]
-    fn a_child_whose_node_is_gone_is_started_by_the_one_that_has_its_copy() {
-        let home = view("n1", &ALL, &[]).home("c").to_string();
-        let Duty::Run(Some(next)) = view(&home, &ALL, &[&home]).duty("c") else {
+    fn the_backup_node_starts_a_child_whose_node_failed() {
+        let home = view("n1", &ALL_NODES, &[]).assigned_node("c").to_string();
+        let Action::Run(Some(next)) = view(&home, &ALL_NODES, &[&home]).action_for("c") else {
             panic!("the child should run on its assigned node")
         };
-        let left: Vec<&str> = ALL.into_iter().filter(|node| *node != home).collect();
-        for node in &left {
-            let duty = if **node == *next { Duty::Start } else { Duty::None };
-            assert_eq!(view(node, &left, &[]).duty("c"), duty);
+        let survivors: Vec<&str> = ALL_NODES.into_iter().filter(|node| *node != home).collect();
+        for node in &survivors {
+            let expected = if **node == *next { Action::Start } else { Action::None };
+            assert_eq!(view(node, &survivors, &[]).action_for("c"), expected);
         }
     }
 
     #[test]
-    fn of_two_children_the_one_stays_that_is_where_it_belongs() {
-        let home = view("n1", &ALL, &[]).home("c").to_string();
-        for node in ALL {
-            let duty = view(node, &ALL, &ALL).duty("c");
-            assert_eq!(matches!(duty, Duty::Run(_)), node == home);
-            assert_eq!(duty == Duty::HandOver(home.as_str().into()), node != home);
+    fn only_the_instance_on_the_assigned_node_keeps_running() {
+        let home = view("n1", &ALL_NODES, &[]).assigned_node("c").to_string();
+        for node in ALL_NODES {
+            let action = view(node, &ALL_NODES, &ALL_NODES).action_for("c");
+            assert_eq!(matches!(action, Action::Run(_)), node == home);
+            assert_eq!(action == Action::HandOff(home.as_str().into()), node != home);
         }
     }
 
     #[test]
-    fn a_child_is_asked_here_then_where_it_belongs_then_where_it_runs() {
-        let home = view("n1", &ALL, &[]).home("c").to_string();
-        let away: Vec<&str> = ALL.into_iter().filter(|node| *node != home).collect();
-        let found = |me: &str, at: &[&str]| view(me, &ALL, at).find("c").map(ToString::to_string);
-        assert_eq!(found(away[0], &ALL).as_deref(), Some(away[0]));
-        assert_eq!(found(away[0], &[away[1], &home]), Some(home));
-        assert_eq!(found(away[0], &[away[1]]).as_deref(), Some(away[1]));
-        assert_eq!(found(away[0], &[]), None);
+    fn locate_prefers_the_local_node_then_the_assigned_node() {
+        let home = view("n1", &ALL_NODES, &[]).assigned_node("c").to_string();
+        let other_nodes: Vec<&str> = ALL_NODES.into_iter().filter(|node| *node != home).collect();
+        let locate = |node_id: &str, running_on: &[&str]| {
+            view(node_id, &ALL_NODES, running_on).locate("c").map(ToString::to_string)
+        };
+        assert_eq!(locate(other_nodes[0], &ALL_NODES).as_deref(), Some(other_nodes[0]));
+        assert_eq!(locate(other_nodes[0], &[other_nodes[1], &home]), Some(home));
+        assert_eq!(locate(other_nodes[0], &[other_nodes[1]]).as_deref(), Some(other_nodes[1]));
+        assert_eq!(locate(other_nodes[0], &[]), None);
     }
 }

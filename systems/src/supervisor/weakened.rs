@@ -1,33 +1,33 @@
 //! Weakened variants: each leaves one rule out, and claims what it can't hold any more.
 
 use super::{SUPERVISOR, start};
-use crate::system::story::{Failure, Story};
+use crate::system::description::{Failure, SystemDescription};
 use crate::system::{Claim, Level, MINIMUM, System};
 
 /// A rule that a variant can do without.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Rule {
     /// Whoever takes a child over gets its state.
-    HandOver,
+    HandOffState,
     /// A child that gets the state of another keeps its own, too.
     Merge,
     /// What ran at a node before it stopped runs there again, until it is handed over.
     Resume,
     /// Of two that run one stays.
-    OneStays,
+    StopDuplicates,
     /// What another relies on is on the disk.
     Sync,
 }
 
-const WEAKENED: &[Claim] = &[Claim { level: Level::Eventual, under: MINIMUM, weakened: true }];
+const BUGGY_CLAIMS: &[Claim] = &[Claim { level: Level::Eventual, under: MINIMUM, weakened: true }];
 
 /// Weakened: a child that moves begins anew, as with `:restart` in answer to Swarm's `:begin_handoff`.
 pub const SUPERVISOR_NO_HANDOFF: System = System {
     name: "supervisor-no-handoff",
     about: "`supervisor` without handoff: a child loses its state when it moves",
     gives_up: "durability: acknowledged jobs are lost whenever a child moves",
-    claims: WEAKENED,
-    story: Story {
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
         mechanism: "This variant is `supervisor`, except that a child moves to its new node without its state.",
         failures: &[Failure {
             anomalies: &["lost", "forgotten-promise"],
@@ -42,7 +42,7 @@ pub const SUPERVISOR_NO_HANDOFF: System = System {
             cost: "Each move sends the state over the network, and the state must be mergeable.",
         }],
     },
-    start: |node| start(node, Some(Rule::HandOver)),
+    start: |node| start(node, Some(Rule::HandOffState)),
     ..SUPERVISOR
 };
 
@@ -51,8 +51,8 @@ pub const SUPERVISOR_REPLACES: System = System {
     name: "supervisor-replaces",
     about: "`supervisor`, but a handoff overwrites the receiving child's state instead of being merged",
     gives_up: "durability: the jobs completed on one side of a partition are lost",
-    claims: WEAKENED,
-    story: Story {
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
         mechanism: "This variant is `supervisor`, except that a handoff replaces the state of a child that is already \
                     running.",
         failures: &[Failure {
@@ -76,8 +76,8 @@ pub const SUPERVISOR_NO_RESUME: System = System {
     name: "supervisor-no-resume",
     about: "`supervisor`, but a restarted node does not resume its children, so their saved state is never used",
     gives_up: "durability: a job is lost if both nodes that store it are down at the same time",
-    claims: WEAKENED,
-    story: Story {
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
         mechanism: "This variant is `supervisor`, except that a restarted node does not resume its children. Other \
                     nodes have started these children from their own backups, so the state on the restarted node's \
                     disk is never used.",
@@ -104,8 +104,8 @@ pub const SUPERVISOR_BOTH_STAY: System = System {
     name: "supervisor-both-stay",
     about: "`supervisor`, but duplicate children keep running after a partition heals",
     gives_up: "convergence: after a partition, a child can run twice forever",
-    claims: WEAKENED,
-    story: Story {
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
         mechanism: "This variant is `supervisor`, except that a node hands off a child only if the target node is not \
                     already running it.",
         failures: &[Failure {
@@ -121,7 +121,7 @@ pub const SUPERVISOR_BOTH_STAY: System = System {
             cost: "None, provided that the state is mergeable.",
         }],
     },
-    start: |node| start(node, Some(Rule::OneStays)),
+    start: |node| start(node, Some(Rule::StopDuplicates)),
     ..SUPERVISOR
 };
 
@@ -130,8 +130,8 @@ pub const SUPERVISOR_NO_FSYNC: System = System {
     name: "supervisor-no-fsync",
     about: "`supervisor`, but nodes acknowledge a job before syncing it to disk",
     gives_up: "durability: a job is lost if both nodes that store it lose power",
-    claims: WEAKENED,
-    story: Story {
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
         mechanism: "This variant is `supervisor`, except that nodes acknowledge jobs and handoffs as soon as they are \
                     in memory.",
         failures: &[Failure {

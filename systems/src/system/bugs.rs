@@ -8,14 +8,14 @@ pub use netsplit_runtime::catalog::DeliberateBug;
 /// Returns the number of the line that follows `marker`.
 const fn line_after(source: &str, marker: &str) -> usize {
     let (mut rest, marker) = (source.as_bytes(), marker.as_bytes());
-    let (mut line, mut matched) = (1, 0);
+    let (mut line, mut matched_len) = (1, 0);
     while let [byte, tail @ ..] = rest {
         rest = tail;
         if *byte == b'\n' {
             line += 1;
         }
-        matched = if *byte == marker[matched] { matched + 1 } else { 0 };
-        if matched == marker.len() {
+        matched_len = if *byte == marker[matched_len] { matched_len + 1 } else { 0 };
+        if matched_len == marker.len() {
             return line + 1;
         }
     }
@@ -95,7 +95,7 @@ pub(crate) static BUGS: &[DeliberateBug] = &[
     ),
     bug!(
         "mailbox-resend",
-        "mailbox/lane.rs",
+        "mailbox/channel.rs",
         "each message is retried on its own, and later messages do not wait for it. A retried message can arrive \
          after a later message"
     ),

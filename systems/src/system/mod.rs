@@ -3,5 +3,7 @@
 #[doc(hidden)]
 pub mod bugs;
 
+#[doc(hidden)]
+pub use crate::compat::in_system::*;
 #[doc(no_inline)]
 pub use netsplit_runtime::system::*;

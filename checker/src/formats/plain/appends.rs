@@ -3,84 +3,91 @@
 use std::collections::BTreeSet;
 use std::io::BufRead;
 
-use super::scan::{Field, Next, Scan, Seen, Step, Word};
-use super::{Brackets, Order, kind};
-use crate::formats::cursor::Shared;
+use super::scan::{Field, NameToken, NextItem, ScanCache, Scanner, Step};
+use super::{OrderTracker, OuterBrackets, parse_kind};
+use crate::formats::cursor::ReadContext;
 use crate::formats::input::Input;
-use crate::formats::{Format, Limits, Unpacking, detect, read_within};
+use crate::formats::{DecompressionLimits, Format, Limits, detect, read_with_limits};
 use crate::txn::appends::Appends;
 use crate::{History, Kind, Value};
 
 /// The transactions in `bytes`, if they are plain; `None` says nothing but that [`read`](crate::formats::read) has to read them.
 pub fn read_plain_appends(
     bytes: impl BufRead,
-    name: Option<Format>,
+    format_override: Option<Format>,
     limits: Limits,
-    unpacking: Unpacking,
+    unpacking: DecompressionLimits,
 ) -> Option<Appends> {
     let mut input = Input::new(bytes, limits.record_bytes, unpacking).ok()?;
-    let format = name.or(detect(input.prefix().ok()?))?;
+    let format = format_override.or(detect(input.prefix().ok()?))?;
     if !matches!(format, Format::Jsonl | Format::Edn) {
         return None;
     }
-    let (mut brackets, mut seen, mut order) = (Brackets::default(), Seen::default(), Order::default());
-    let (mut shared, mut whole, mut reader) = (Shared::new(limits), Vec::new(), Reader::default());
-    while let Some(line) = input.line(&mut whole).ok()? {
+    let (mut brackets, mut scan_cache, mut order) =
+        (OuterBrackets::default(), ScanCache::default(), OrderTracker::default());
+    let (mut shared, mut line_buf, mut reader) = (ReadContext::new(limits), Vec::new(), Reader::default());
+    while let Some(line) = input.next_line_borrowed(&mut line_buf).ok()? {
         let text = std::str::from_utf8(line).ok()?.trim_ascii();
-        let text = if format == Format::Edn { brackets.inside(text)? } else { text };
+        let text = if format == Format::Edn { brackets.strip(text)? } else { text };
         if !text.is_empty() {
-            reader.event(&mut Scan::new(text, format, &mut shared, &mut seen), &mut order, format == Format::Jsonl)?;
+            reader.read_event(
+                &mut Scanner::new(text, format, &mut shared, &mut scan_cache),
+                &mut order,
+                format == Format::Jsonl,
+            )?;
         }
-        if reader.appends.bytes() as u64 > limits.memory_bytes {
+        if reader.appends.size_bytes() as u64 > limits.memory_bytes {
             return None;
         }
     }
     // what was asked last may have taken effect
-    let is_over = reader.open.iter().flatten().all(|(_, asked)| asked.iter().all(|step| step.appended.is_none()));
-    (brackets.are_closed() && is_over).then_some(reader.appends)
+    let has_no_pending_appends =
+        reader.open.iter().flatten().all(|(_, invoked_steps)| invoked_steps.iter().all(|step| step.appended.is_none()));
+    (brackets.are_closed() && has_no_pending_appends).then_some(reader.appends)
 }
 
 /// The transactions of the same file as far as they touch some lists, each event with the index that it has there.
 pub fn read_plain_appends_to(
-    lists: &BTreeSet<i64>,
+    list_keys: &BTreeSet<i64>,
     bytes: impl BufRead,
-    name: Option<Format>,
+    format_override: Option<Format>,
     limits: Limits,
-    unpacking: Unpacking,
+    unpacking: DecompressionLimits,
 ) -> Option<History> {
     let mut input = Input::new(bytes, limits.record_bytes, unpacking).ok()?;
-    let format = name.or(detect(input.prefix().ok()?))?;
-    let (mut brackets, mut seen, mut shared) = (Brackets::default(), Seen::default(), Shared::new(limits));
-    let (mut whole, mut reader, mut position) = (Vec::new(), Reader::default(), 0);
+    let format = format_override.or(detect(input.prefix().ok()?))?;
+    let (mut brackets, mut scan_cache, mut shared) =
+        (OuterBrackets::default(), ScanCache::default(), ReadContext::new(limits));
+    let (mut line_buf, mut reader, mut position) = (Vec::new(), Reader::default(), 0);
     let (mut lines, mut indices) = (Vec::new(), Vec::new());
-    while let Some(line) = input.line(&mut whole).ok()? {
+    while let Some(line) = input.next_line_borrowed(&mut line_buf).ok()? {
         let text = std::str::from_utf8(line).ok()?.trim_ascii();
-        let text = if format == Format::Edn { brackets.inside(text)? } else { text };
+        let text = if format == Format::Edn { brackets.strip(text)? } else { text };
         if text.is_empty() {
             continue;
         }
-        let head = reader.scan(&mut Scan::new(text, format, &mut shared, &mut seen))?;
-        if reader.steps.iter().any(|step| lists.contains(&step.key)) {
+        let header = reader.parse_event(&mut Scanner::new(text, format, &mut shared, &mut scan_cache))?;
+        if reader.steps.iter().any(|step| list_keys.contains(&step.key)) {
             lines.extend_from_slice(text.as_bytes());
             lines.push(b'\n');
-            indices.push(head.index.unwrap_or(position));
+            indices.push(header.index.unwrap_or(position));
         }
         position += 1;
     }
-    let mut history = read_within(&lines[..], Some(format), limits).ok()?.history;
-    let touches = |step: &&Value| {
+    let mut history = read_with_limits(&lines[..], Some(format), limits).ok()?.history;
+    let accesses_list = |step: &&Value| {
         let key = step.as_list().and_then(|step| step.get(1)?.as_int());
-        key.is_some_and(|key| lists.contains(&key))
+        key.is_some_and(|key| list_keys.contains(&key))
     };
     for (event, index) in history.events.iter_mut().zip(&indices) {
         event.index = *index;
-        event.value = Value::list(event.value.as_list()?.iter().filter(touches).cloned());
+        event.value = Value::list(event.value.as_list()?.iter().filter(accesses_list).cloned());
     }
     (history.events.len() == indices.len()).then_some(history)
 }
 
 /// What an event says besides its steps.
-struct Head {
+struct EventHeader {
     index: Option<u64>,
     time: u64,
     process: Option<usize>,
@@ -94,49 +101,50 @@ struct Reader {
     /// What each process was asked and has not answered.
     open: Vec<Option<(u32, Vec<Step>)>>,
     steps: Vec<Step>,
-    shown: Vec<i64>,
+    read_elements: Vec<i64>,
     position: u32,
 }
 
 impl Reader {
     /// Reads an event's fields; the steps are those of the reader then.
-    fn scan(&mut self, scan: &mut Scan<'_, '_>) -> Option<Head> {
-        let mut head = Head { index: None, time: 0, process: None, kind: None, is_txn: false };
+    fn parse_event(&mut self, scan: &mut Scanner<'_, '_>) -> Option<EventHeader> {
+        let mut header = EventHeader { index: None, time: 0, process: None, kind: None, is_txn: false };
         self.steps.clear();
-        self.shown.clear();
-        scan.open()?;
-        while let Next::Field(field) = scan.field()? {
+        self.read_elements.clear();
+        scan.begin_event()?;
+        while let NextItem::Field(field) = scan.next_field()? {
             match field {
-                Field::Index => head.index = Some(scan.whole()?),
-                Field::Time => head.time = scan.whole()?,
-                Field::Process => match scan.word()? {
-                    Word::Text(_) => return None,
-                    Word::None => {
-                        head.process = Some(usize::try_from(scan.whole()?).ok().filter(|one| *one < 1 << 20)?);
+                Field::Index => header.index = Some(scan.parse_u64()?),
+                Field::Time => header.time = scan.parse_u64()?,
+                Field::Process => match scan.parse_name()? {
+                    NameToken::Text(_) => return None,
+                    NameToken::None => {
+                        header.process =
+                            Some(usize::try_from(scan.parse_u64()?).ok().filter(|process| *process < 1 << 20)?);
                     }
                 },
-                Field::Kind => head.kind = Some(kind(scan.word()?.text()?)?),
-                Field::F => head.is_txn = scan.word()?.text()? == "txn",
-                Field::Value => scan.steps(&mut self.steps, &mut self.shown)?,
-                Field::Key => scan.text_or_nil()?.text().is_none().then_some(())?,
+                Field::Kind => header.kind = Some(parse_kind(scan.parse_name()?.text()?)?),
+                Field::F => header.is_txn = scan.parse_name()?.text()? == "txn",
+                Field::Value => scan.parse_steps(&mut self.steps, &mut self.read_elements)?,
+                Field::Key => scan.parse_name_or_nil()?.text().is_none().then_some(())?,
                 Field::Node | Field::Error => {
-                    scan.text_or_nil()?;
+                    scan.parse_name_or_nil()?;
                 }
             }
         }
-        scan.end()?;
-        Some(head)
+        scan.expect_end()?;
+        Some(header)
     }
 
-    fn event(&mut self, scan: &mut Scan<'_, '_>, order: &mut Order, own: bool) -> Option<()> {
-        let head = self.scan(scan)?;
-        order.goes_on(head.index, head.time, own)?;
+    fn read_event(&mut self, scan: &mut Scanner<'_, '_>, order: &mut OrderTracker, is_native: bool) -> Option<()> {
+        let header = self.parse_event(scan)?;
+        order.advance(header.index, header.time, is_native)?;
         let position = self.position;
         self.position = position.checked_add(1)?;
-        if !head.is_txn {
+        if !header.is_txn {
             return None;
         }
-        self.push(head.process?, head.kind?, position)
+        self.push(header.process?, header.kind?, position)
     }
 
     fn push(&mut self, process: usize, kind: Kind, position: u32) -> Option<()> {
@@ -144,14 +152,15 @@ impl Reader {
             self.open.resize(process + 1, None);
         }
         if kind == Kind::Invoke {
-            let is_asked = self.steps.iter().all(|step| step.shown.is_empty());
-            let before = self.open[process].replace((position, self.steps.clone()));
-            return (is_asked && before.is_none()).then_some(());
+            let has_no_read_results = self.steps.iter().all(|step| step.read_range.is_empty());
+            let previous_invocation = self.open[process].replace((position, self.steps.clone()));
+            return (has_no_read_results && previous_invocation.is_none()).then_some(());
         }
-        let (invoked_at, asked) = self.open[process].take()?;
-        let is_same =
-            |(asked, answered): (&Step, &Step)| (asked.key, asked.appended) == (answered.key, answered.appended);
-        if asked.len() != self.steps.len() || !asked.iter().zip(&self.steps).all(is_same) {
+        let (invoked_at, invoked) = self.open[process].take()?;
+        let steps_match = |(invoked, completed_step): (&Step, &Step)| {
+            (invoked.key, invoked.appended) == (completed_step.key, completed_step.appended)
+        };
+        if invoked.len() != self.steps.len() || !invoked.iter().zip(&self.steps).all(steps_match) {
             return None;
         }
         // who was not answered, and goes on, needs a remark; and so may what failed
@@ -162,7 +171,7 @@ impl Reader {
         for step in &self.steps {
             match step.appended {
                 Some(element) => self.appends.append(step.key, element),
-                None => self.appends.read(step.key, &self.shown[step.shown.clone()])?,
+                None => self.appends.read(step.key, &self.read_elements[step.read_range.clone()])?,
             }
         }
         Some(())

@@ -1,9 +1,9 @@
 //! One event's text, taken from left to right: JSON's object or EDN's map. `None` is anything that is not plain.
 
 use crate::Value;
-use crate::formats::cursor::{Cursor, Shared, Spelling};
+use crate::formats::cursor::{Cursor, EdnTextKind, ReadContext};
 use crate::formats::{Format, edn_value, json_value};
-use crate::history::compact::{Cell, Cells, NIL};
+use crate::history::compact::{Cell, CellStore, NIL};
 
 /// The fields of an event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -20,7 +20,7 @@ pub(super) enum Field {
 }
 
 impl Field {
-    fn named(name: &str) -> Option<Field> {
+    fn from_name(name: &str) -> Option<Field> {
         Some(match name {
             "index" => Field::Index,
             "time" => Field::Time,
@@ -37,22 +37,22 @@ impl Field {
 }
 
 /// What comes next in an event.
-pub(super) enum Next {
+pub(super) enum NextItem {
     Field(Field),
     End,
 }
 
 /// A name, or what is none.
-pub(super) enum Word<'t> {
+pub(super) enum NameToken<'t> {
     Text(&'t str),
     None,
 }
 
-impl<'t> Word<'t> {
+impl<'t> NameToken<'t> {
     pub(super) fn text(self) -> Option<&'t str> {
         match self {
-            Word::Text(text) => Some(text),
-            Word::None => None,
+            NameToken::Text(text) => Some(text),
+            NameToken::None => None,
         }
     }
 }
@@ -64,333 +64,346 @@ pub(super) struct Step {
     /// The element; none of a read.
     pub(super) appended: Option<i64>,
     /// Where the elements are that a read showed.
-    pub(super) shown: std::ops::Range<usize>,
+    pub(super) read_range: std::ops::Range<usize>,
 }
 
 /// What the lines before have shown.
 #[derive(Default)]
-pub(super) struct Seen {
+pub(super) struct ScanCache {
     /// Who writes a history writes the same fields in the same order: of each the text up to its value.
-    fields: Vec<(Vec<u8>, Field)>,
+    field_prefixes: Vec<(Vec<u8>, Field)>,
     /// Whether a text, by its number, is itself where EDN has it as a string.
-    strings: Vec<bool>,
+    is_bare_string: Vec<bool>,
 }
 
 /// A place in the text.
-pub(super) struct Scan<'t, 's> {
-    c: Cursor<'t, 's>,
-    json: bool,
-    seen: &'s mut Seen,
+pub(super) struct Scanner<'t, 's> {
+    cursor: Cursor<'t, 's>,
+    is_json: bool,
+    cache: &'s mut ScanCache,
     /// How many fields were taken.
-    taken: usize,
+    field_count: usize,
 }
 
-impl<'t, 's> Scan<'t, 's> {
-    pub(super) fn new(text: &'t str, format: Format, shared: &'s mut Shared, seen: &'s mut Seen) -> Scan<'t, 's> {
-        let mut c = Cursor::new(text, shared);
-        let json = format != Format::Edn;
-        (c.escapes, c.is_data) = (format == Format::Jsonl, true);
-        Scan { c, json, seen, taken: 0 }
+impl<'t, 's> Scanner<'t, 's> {
+    pub(super) fn new(
+        text: &'t str,
+        format: Format,
+        shared: &'s mut ReadContext,
+        cache: &'s mut ScanCache,
+    ) -> Scanner<'t, 's> {
+        let mut cursor = Cursor::new(text, shared);
+        let is_json = format != Format::Edn;
+        (cursor.decode_escapes, cursor.is_data) = (format == Format::Jsonl, true);
+        Scanner { cursor, is_json, cache, field_count: 0 }
     }
 
     #[inline]
-    fn byte(&self) -> Option<u8> {
-        self.c.peek()
+    fn peek(&self) -> Option<u8> {
+        self.cursor.peek()
     }
 
     /// Takes space, which the comma is to EDN.
-    fn skip_space(&mut self) {
-        let json = self.json;
-        while self.byte().is_some_and(|byte| matches!(byte, b' ' | b'\t' | b'\r' | b'\n') || (byte == b',' && !json)) {
-            self.c.at += 1;
+    fn skip_whitespace(&mut self) {
+        let is_json = self.is_json;
+        while self.peek().is_some_and(|byte| matches!(byte, b' ' | b'\t' | b'\r' | b'\n') || (byte == b',' && !is_json))
+        {
+            self.cursor.offset += 1;
         }
     }
 
     #[inline]
-    fn take(&mut self, wanted: &str) -> Option<()> {
-        self.c.rest().starts_with(wanted.as_bytes()).then(|| self.c.at += wanted.len())
+    fn consume(&mut self, expected: &str) -> Option<()> {
+        self.cursor.rest().starts_with(expected.as_bytes()).then(|| self.cursor.offset += expected.len())
     }
 
     /// Takes the bracket that opens it.
-    pub(super) fn open(&mut self) -> Option<()> {
-        if !self.json {
-            let _ = self.take("#jepsen.history.Op");
+    pub(super) fn begin_event(&mut self) -> Option<()> {
+        if !self.is_json {
+            let _ = self.consume("#jepsen.history.Op");
         }
-        self.take("{")?;
-        self.c.enter().ok()
+        self.consume("{")?;
+        self.cursor.enter_nested().ok()
     }
 
     /// Takes the name of the next field, whose value comes then, or the bracket at the end.
     #[inline]
-    pub(super) fn field(&mut self) -> Option<Next> {
-        let begin = self.c.at;
-        if let Some((before, field)) = self.seen.fields.get(self.taken)
-            && begins_with(self.c.rest(), before)
+    pub(super) fn next_field(&mut self) -> Option<NextItem> {
+        let start = self.cursor.offset;
+        if let Some((prefix, field)) = self.cache.field_prefixes.get(self.field_count)
+            && starts_with_fast(self.cursor.rest(), prefix)
         {
-            self.c.at += before.len();
-            self.taken += 1;
-            return Some(Next::Field(*field));
+            self.cursor.offset += prefix.len();
+            self.field_count += 1;
+            return Some(NextItem::Field(*field));
         }
-        self.skip_space();
-        if self.take("}").is_some() {
-            return Some(Next::End);
+        self.skip_whitespace();
+        if self.consume("}").is_some() {
+            return Some(NextItem::End);
         }
-        if self.json && self.taken > 0 {
-            self.take(",")?;
-            self.skip_space();
+        if self.is_json && self.field_count > 0 {
+            self.consume(",")?;
+            self.skip_whitespace();
         }
-        let name = if self.json { self.quoted()? } else { self.keyword()? };
-        self.skip_space();
-        if self.json {
-            self.take(":")?;
-            self.skip_space();
+        let name = if self.is_json { self.parse_simple_string()? } else { self.parse_keyword()? };
+        self.skip_whitespace();
+        if self.is_json {
+            self.consume(":")?;
+            self.skip_whitespace();
         }
-        let field = Field::named(name)?;
-        self.seen.fields.truncate(self.taken);
-        self.seen.fields.push((self.c.text.as_bytes()[begin..self.c.at].to_vec(), field));
-        self.taken += 1;
-        Some(Next::Field(field))
+        let field = Field::from_name(name)?;
+        self.cache.field_prefixes.truncate(self.field_count);
+        self.cache.field_prefixes.push((self.cursor.text.as_bytes()[start..self.cursor.offset].to_vec(), field));
+        self.field_count += 1;
+        Some(NextItem::Field(field))
     }
 
     /// Nothing may follow.
-    pub(super) fn end(&self) -> Option<()> {
-        self.byte().is_none().then_some(())
+    pub(super) fn expect_end(&self) -> Option<()> {
+        self.peek().is_none().then_some(())
     }
 
     /// A string without any escape.
     #[inline]
-    fn quoted(&mut self) -> Option<&'t str> {
-        let rest = self.c.rest().strip_prefix(b"\"")?;
+    fn parse_simple_string(&mut self) -> Option<&'t str> {
+        let rest = self.cursor.rest().strip_prefix(b"\"")?;
         let length = rest.iter().position(|byte| matches!(byte, b'"' | b'\\' | 0..=0x1f))?;
-        let begin = self.c.at + 1;
-        self.c.at = begin + length + 1;
-        (rest[length] == b'"').then(|| &self.c.text[begin..begin + length])
+        let start = self.cursor.offset + 1;
+        self.cursor.offset = start + length + 1;
+        (rest[length] == b'"').then(|| &self.cursor.text[start..start + length])
     }
 
-    fn keyword(&mut self) -> Option<&'t str> {
-        self.take(":")?;
-        let rest = self.c.rest();
-        let is_plain = |byte: &u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_' | b'.' | b'?');
-        let length = rest.iter().position(|byte| !is_plain(byte)).unwrap_or(rest.len());
-        self.c.at += length;
-        (length > 0 && self.is_over()).then(|| &self.c.text[self.c.at - length..self.c.at])
+    fn parse_keyword(&mut self) -> Option<&'t str> {
+        self.consume(":")?;
+        let rest = self.cursor.rest();
+        let is_keyword_byte = |byte: &u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_' | b'.' | b'?');
+        let length = rest.iter().position(|byte| !is_keyword_byte(byte)).unwrap_or(rest.len());
+        self.cursor.offset += length;
+        (length > 0 && self.at_token_end()).then(|| &self.cursor.text[self.cursor.offset - length..self.cursor.offset])
     }
 
     /// Whether a number or a name ends here.
     #[inline]
-    fn is_over(&self) -> bool {
-        self.byte().is_none_or(is_end)
+    fn at_token_end(&self) -> bool {
+        self.peek().is_none_or(is_delimiter)
     }
 
     /// Takes a name, if one comes next.
     #[inline]
-    pub(super) fn word(&mut self) -> Option<Word<'t>> {
-        match self.byte()? {
-            b'"' => self.quoted().map(Word::Text),
-            b':' if !self.json => self.keyword().map(Word::Text),
-            _ => Some(Word::None),
+    pub(super) fn parse_name(&mut self) -> Option<NameToken<'t>> {
+        match self.peek()? {
+            b'"' => self.parse_simple_string().map(NameToken::Text),
+            b':' if !self.is_json => self.parse_keyword().map(NameToken::Text),
+            _ => Some(NameToken::None),
         }
     }
 
-    fn nil(&mut self) -> Option<()> {
-        self.take(if self.json { "null" } else { "nil" })?;
-        self.is_over().then_some(())
+    fn parse_nil(&mut self) -> Option<()> {
+        self.consume(if self.is_json { "null" } else { "nil" })?;
+        self.at_token_end().then_some(())
     }
 
     /// A name or nothing.
-    pub(super) fn text_or_nil(&mut self) -> Option<Word<'t>> {
-        match self.word()? {
-            Word::None => self.nil().map(|()| Word::None),
-            text @ Word::Text(_) => Some(text),
+    pub(super) fn parse_name_or_nil(&mut self) -> Option<NameToken<'t>> {
+        match self.parse_name()? {
+            NameToken::None => self.parse_nil().map(|()| NameToken::None),
+            text @ NameToken::Text(_) => Some(text),
         }
     }
 
     /// A whole number from 0.
-    pub(super) fn whole(&mut self) -> Option<u64> {
-        u64::try_from(self.int()?).ok()
+    pub(super) fn parse_u64(&mut self) -> Option<u64> {
+        u64::try_from(self.parse_int()?).ok()
     }
 
     /// A whole number as almost all are written; if it is none, nothing is taken.
     #[inline]
-    fn int(&mut self) -> Option<i64> {
-        self.c.take_plain_int(|byte| !is_end(byte))
+    fn parse_int(&mut self) -> Option<i64> {
+        self.cursor.take_simple_int(|byte| !is_delimiter(byte))
     }
 
     /// What an operation was given or answered, if nobody could write it in another way.
     #[inline]
-    pub(super) fn value(&mut self, cells: &mut Cells) -> Option<Cell> {
-        let is_digits =
-            self.c.rest().first() == Some(&b'"') && self.c.rest().get(1).is_some_and(|&byte| is_of_number(byte));
-        if is_digits { None } else { self.key(cells) }
+    pub(super) fn parse_value(&mut self, cells: &mut CellStore) -> Option<Cell> {
+        let is_quoted_number = self.cursor.rest().first() == Some(&b'"')
+            && self.cursor.rest().get(1).is_some_and(|&byte| is_number_start(byte));
+        if is_quoted_number { None } else { self.parse_key(cells) }
     }
 
     /// Any value.
-    pub(super) fn key(&mut self, cells: &mut Cells) -> Option<Cell> {
-        let begin = self.c.at;
-        match self.byte()? {
+    pub(super) fn parse_key(&mut self, cells: &mut CellStore) -> Option<Cell> {
+        let start = self.cursor.offset;
+        match self.peek()? {
             b'0'..=b'9' | b'-' => {
-                if let Some(n) = self.int() {
+                if let Some(n) = self.parse_int() {
                     return Some(cells.int_cell(n));
                 }
             }
-            b'n' if self.nil().is_some() => return Some(NIL),
+            b'n' if self.parse_nil().is_some() => return Some(NIL),
             b'"' => {
-                if let Some(text) = self.quoted() {
-                    let number = cells.text(text);
-                    if self.is_itself(text, number) {
-                        return Some(Cells::text_cell(number));
+                if let Some(text) = self.parse_simple_string() {
+                    let text_id = cells.text(text);
+                    if self.maps_to_bare_text(text, text_id) {
+                        return Some(CellStore::text_cell(text_id));
                     }
                 }
             }
             b'[' => {
-                if let Some(ints) = self.ints(b']') {
+                if let Some(ints) = self.parse_ints(b']') {
                     return Some(cells.ints_cell(&ints));
                 }
             }
-            b'#' if !self.json && self.take("#").is_some() && self.byte() == Some(b'{') => {
-                if let Some(mut ints) = self.ints(b'}') {
+            b'#' if !self.is_json && self.consume("#").is_some() && self.peek() == Some(b'{') => {
+                if let Some(mut ints) = self.parse_ints(b'}') {
                     ints.sort_unstable();
                     return Some(cells.ints_cell(&ints));
                 }
             }
             _ => {}
         }
-        self.c.at = begin;
-        self.other().filter(|value| !holds_digits(value)).map(|value| cells.cell(&value))
+        self.cursor.offset = start;
+        self.parse_general_value().filter(|value| !may_contain_quoted_number(value)).map(|value| cells.encode(&value))
     }
 
-    /// The steps of a transaction of whole numbers, appends and reads of lists: what reads showed is added to `shown`.
-    pub(super) fn steps(&mut self, steps: &mut Vec<Step>, shown: &mut Vec<i64>) -> Option<()> {
-        self.take("[")?;
-        self.skip_space();
-        while self.take("]").is_none() {
-            if !steps.is_empty() && self.json {
-                self.take(",")?;
-                self.skip_space();
+    /// The steps of a transaction of whole numbers, appends and reads of lists: what reads showed is added to
+    /// `read_elements`.
+    pub(super) fn parse_steps(&mut self, steps: &mut Vec<Step>, read_elements: &mut Vec<i64>) -> Option<()> {
+        self.consume("[")?;
+        self.skip_whitespace();
+        while self.consume("]").is_none() {
+            if !steps.is_empty() && self.is_json {
+                self.consume(",")?;
+                self.skip_whitespace();
             }
-            self.take("[")?;
-            let appends = match self.word()?.text()? {
+            self.consume("[")?;
+            let is_append = match self.parse_name()?.text()? {
                 "append" => true,
                 "r" => false,
                 _ => return None,
             };
-            self.next_item()?;
-            let key = self.int()?;
-            let begin = shown.len();
-            self.skip_space();
-            if appends {
-                self.next_item()?;
-                steps.push(Step { key, appended: Some(self.int()?), shown: begin..begin });
+            self.skip_separator()?;
+            let key = self.parse_int()?;
+            let start = read_elements.len();
+            self.skip_whitespace();
+            if is_append {
+                self.skip_separator()?;
+                steps.push(Step { key, appended: Some(self.parse_int()?), read_range: start..start });
             } else {
-                if self.byte() != Some(b']') {
-                    self.next_item()?;
-                    if self.nil().is_none() {
-                        self.shown(shown)?;
+                if self.peek() != Some(b']') {
+                    self.skip_separator()?;
+                    if self.parse_nil().is_none() {
+                        self.parse_int_list_into(read_elements)?;
                     }
                 }
-                steps.push(Step { key, appended: None, shown: begin..shown.len() });
+                steps.push(Step { key, appended: None, read_range: start..read_elements.len() });
             }
-            self.skip_space();
-            self.take("]")?;
-            self.skip_space();
+            self.skip_whitespace();
+            self.consume("]")?;
+            self.skip_whitespace();
         }
         Some(())
     }
 
     /// Takes what stands between two items of a list.
-    fn next_item(&mut self) -> Option<()> {
-        self.skip_space();
-        if self.json {
-            self.take(",")?;
-            self.skip_space();
+    fn skip_separator(&mut self) -> Option<()> {
+        self.skip_whitespace();
+        if self.is_json {
+            self.consume(",")?;
+            self.skip_whitespace();
         }
         Some(())
     }
 
     /// Adds the numbers of a list.
-    fn shown(&mut self, shown: &mut Vec<i64>) -> Option<()> {
-        self.take("[")?;
-        self.skip_space();
-        let begin = shown.len();
-        while self.take("]").is_none() {
-            if shown.len() > begin {
-                self.next_item()?;
+    fn parse_int_list_into(&mut self, read_elements: &mut Vec<i64>) -> Option<()> {
+        self.consume("[")?;
+        self.skip_whitespace();
+        let start = read_elements.len();
+        while self.consume("]").is_none() {
+            if read_elements.len() > start {
+                self.skip_separator()?;
             }
-            shown.push(self.int()?);
-            self.skip_space();
+            read_elements.push(self.parse_int()?);
+            self.skip_whitespace();
         }
         Some(())
     }
 
     /// Whether a string without escapes is this text, whose number is known.
-    fn is_itself(&mut self, text: &str, number: u32) -> bool {
-        let number = number as usize;
-        if self.seen.strings.get(number).is_none_or(|known| !known) {
-            let spelled = |c: &mut Cursor<'_, '_>| c.spelled_value(text, Spelling::String);
-            if !self.json && spelled(&mut self.c).ok().as_ref().and_then(Value::as_text) != Some(text) {
+    fn maps_to_bare_text(&mut self, text: &str, text_id: u32) -> bool {
+        let text_id = text_id as usize;
+        if self.cache.is_bare_string.get(text_id).is_none_or(|is_cached| !is_cached) {
+            let parse_as_string = |cursor: &mut Cursor<'_, '_>| cursor.edn_text_value(text, EdnTextKind::String);
+            if !self.is_json && parse_as_string(&mut self.cursor).ok().as_ref().and_then(Value::as_text) != Some(text) {
                 return false;
             }
-            self.seen.strings.resize(self.seen.strings.len().max(number + 1), false);
-            self.seen.strings[number] = true;
+            self.cache.is_bare_string.resize(self.cache.is_bare_string.len().max(text_id + 1), false);
+            self.cache.is_bare_string[text_id] = true;
         }
         true
     }
 
     /// A value that needs a whole parser.
-    fn other(&mut self) -> Option<Value> {
-        let spent = self.c.shared.spent();
-        let value = if self.json { json_value::value(&mut self.c) } else { edn_value::value(&mut self.c) };
-        self.c.shared.restore(spent);
+    fn parse_general_value(&mut self) -> Option<Value> {
+        let memory_before = self.cursor.shared.memory_used();
+        let value = if self.is_json {
+            json_value::parse_value(&mut self.cursor)
+        } else {
+            edn_value::parse_value(&mut self.cursor)
+        };
+        self.cursor.shared.restore_memory_used(memory_before);
         value.ok()
     }
 
     /// Some whole numbers in brackets, the first of which comes next.
-    fn ints(&mut self, closer: u8) -> Option<Vec<i64>> {
-        self.c.at += 1;
+    fn parse_ints(&mut self, closing_bracket: u8) -> Option<Vec<i64>> {
+        self.cursor.offset += 1;
         let mut ints = Vec::new();
         loop {
-            self.skip_space();
-            ints.push(self.int()?);
-            self.skip_space();
-            match self.byte()? {
-                byte if byte == closer => break,
-                b',' => self.c.at += 1,
-                _ if self.json => return None,
+            self.skip_whitespace();
+            ints.push(self.parse_int()?);
+            self.skip_whitespace();
+            match self.peek()? {
+                byte if byte == closing_bracket => break,
+                b',' => self.cursor.offset += 1,
+                _ if self.is_json => return None,
                 _ => {}
             }
         }
-        self.c.at += 1;
+        self.cursor.offset += 1;
         Some(ints)
     }
 }
 
 /// [`starts_with`](slice::starts_with), without a call for the few bytes that a field's name has.
 #[inline]
-fn begins_with(text: &[u8], before: &[u8]) -> bool {
-    let Some(text) = text.get(..before.len()) else { return false };
-    match (before.first_chunk::<8>(), before.last_chunk::<8>()) {
-        (Some(first), Some(last)) if before.len() <= 16 => {
+fn starts_with_fast(text: &[u8], prefix: &[u8]) -> bool {
+    let Some(text) = text.get(..prefix.len()) else { return false };
+    match (prefix.first_chunk::<8>(), prefix.last_chunk::<8>()) {
+        (Some(first), Some(last)) if prefix.len() <= 16 => {
             text.first_chunk() == Some(first) && text.last_chunk() == Some(last)
         }
-        _ => text == before,
+        _ => text == prefix,
     }
 }
 
 #[inline]
-fn is_end(byte: u8) -> bool {
+fn is_delimiter(byte: u8) -> bool {
     matches!(byte, b' ' | b',' | b'}' | b']' | b')' | b'\t' | b'\r' | b'\n')
 }
 
-fn is_of_number(byte: u8) -> bool {
+fn is_number_start(byte: u8) -> bool {
     byte.is_ascii_digit() || byte == b'-'
 }
 
 /// Whether there may be a number that is written as text: then somebody else may write the same as a number.
-fn holds_digits(value: &Value) -> bool {
+fn may_contain_quoted_number(value: &Value) -> bool {
     match value {
-        Value::Text(text) => text.bytes().next().is_some_and(is_of_number),
-        Value::List(items) => items.iter().any(holds_digits),
-        Value::Map(entries) => entries.iter().any(|(key, value)| holds_digits(key) || holds_digits(value)),
+        Value::Text(text) => text.bytes().next().is_some_and(is_number_start),
+        Value::List(items) => items.iter().any(may_contain_quoted_number),
+        Value::Map(entries) => {
+            entries.iter().any(|(key, value)| may_contain_quoted_number(key) || may_contain_quoted_number(value))
+        }
         // a fraction, or one that a spreadsheet shortened
         Value::Number(_) => true,
         Value::Nil | Value::Bool(_) | Value::Int(_) => false,

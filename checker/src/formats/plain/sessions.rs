@@ -5,47 +5,47 @@ use std::io::BufRead;
 use hashbrown::{HashMap, HashSet};
 
 use crate::formats::input::Input;
-use crate::formats::transactions::BEGAN_AT_ZERO;
-use crate::formats::{Format, Limits, Unpacking, detect};
+use crate::formats::transactions::INITIAL_ZERO_WARNING;
+use crate::formats::{DecompressionLimits, Format, Limits, detect};
 use crate::hash::BuildWordHasher;
 use crate::txn::plain_sessions::{PlainSessions, Step};
 
 /// A transaction: its session, by the order in which they begin, and where its steps are.
 struct Txn {
     session: usize,
-    begin: usize,
+    first_step: usize,
 }
 
 #[derive(Default)]
 struct Reader {
     /// The numbers that the file gives to its sessions.
     sessions: Vec<u64>,
-    session_at: HashMap<u64, usize, BuildWordHasher>,
-    seen: HashSet<(u64, u64), BuildWordHasher>,
-    last: Option<(u64, u64)>,
+    session_indices: HashMap<u64, usize, BuildWordHasher>,
+    seen_txns: HashSet<(u64, u64), BuildWordHasher>,
+    current_txn: Option<(u64, u64)>,
     txns: Vec<Txn>,
     steps: Vec<Step>,
     /// Keys to which 0 was written, and whether some read showed 0.
-    zeros: HashSet<i64, BuildWordHasher>,
-    shows_zero: bool,
+    keys_written_zero: HashSet<i64, BuildWordHasher>,
+    has_zero_read: bool,
 }
 
 /// The sessions in `bytes`, if they are plain, with what was assumed of them. `None` says nothing but that [`read`](crate::formats::read) has to read them.
 pub fn read_plain_sessions(
     bytes: impl BufRead,
-    name: Option<Format>,
+    format_override: Option<Format>,
     limits: Limits,
-    unpacking: Unpacking,
+    unpacking: DecompressionLimits,
 ) -> Option<(PlainSessions, Option<&'static str>)> {
     /// What a step takes here, as one that is judged, and as a write that is looked for.
     const STEP_BYTES: u64 = 200;
     let mut input = Input::new(bytes, limits.record_bytes, unpacking).ok()?;
-    if name.or(detect(input.prefix().ok()?))? != Format::Plume {
+    if format_override.or(detect(input.prefix().ok()?))? != Format::Plume {
         return None;
     }
-    let (mut reader, mut whole) = (Reader::default(), Vec::new());
-    while let Some(line) = input.line(&mut whole).ok()? {
-        reader.line(line)?;
+    let (mut reader, mut line_buf) = (Reader::default(), Vec::new());
+    while let Some(line) = input.next_line_borrowed(&mut line_buf).ok()? {
+        reader.parse_line(line)?;
         if reader.steps.len() as u64 * STEP_BYTES > limits.memory_bytes {
             return None;
         }
@@ -54,64 +54,64 @@ pub fn read_plain_sessions(
 }
 
 impl Reader {
-    fn line(&mut self, line: &[u8]) -> Option<()> {
+    fn parse_line(&mut self, line: &[u8]) -> Option<()> {
         let (write, mut rest) = match line {
             [b'r', b'(', rest @ ..] => (false, rest),
             [b'w', b'(', rest @ ..] => (true, rest),
             _ => return None,
         };
-        let [key, value, session, txn] = [b',', b',', b',', b')'].map(|end| number(&mut rest, end));
+        let [key, value, session, txn] = [b',', b',', b',', b')'].map(|terminator| parse_u64(&mut rest, terminator));
         let (key, value, session, txn) = (key?.cast_signed(), value?.cast_signed(), session?, txn?);
         if !rest.is_empty() {
             return None;
         }
-        if self.last != Some((session, txn)) {
+        if self.current_txn != Some((session, txn)) {
             // one that goes on after lines of another needs a remark
-            if !self.seen.insert((session, txn)) {
+            if !self.seen_txns.insert((session, txn)) {
                 return None;
             }
-            self.last = Some((session, txn));
+            self.current_txn = Some((session, txn));
             let sessions = &mut self.sessions;
-            let session = *self.session_at.entry(session).or_insert_with(|| {
+            let session = *self.session_indices.entry(session).or_insert_with(|| {
                 sessions.push(session);
                 sessions.len() - 1
             });
-            self.txns.push(Txn { session, begin: self.steps.len() });
+            self.txns.push(Txn { session, first_step: self.steps.len() });
         }
         if value == 0 {
-            self.shows_zero |= !write;
+            self.has_zero_read |= !write;
             if write {
-                self.zeros.insert(key);
+                self.keys_written_zero.insert(key);
             }
         }
-        self.steps.push(Step { write, key, value: Some(value) });
+        self.steps.push(Step { is_write: write, key, value: Some(value) });
         Some(())
     }
 
     fn finish(mut self) -> (PlainSessions, Option<&'static str>) {
-        let mut begins_at_zero = false;
-        if self.shows_zero {
-            for step in self.steps.iter_mut().filter(|step| !step.write && step.value == Some(0)) {
-                if !self.zeros.contains(&step.key) {
-                    (step.value, begins_at_zero) = (None, true);
+        let mut assumed_initial_zero = false;
+        if self.has_zero_read {
+            for step in self.steps.iter_mut().filter(|step| !step.is_write && step.value == Some(0)) {
+                if !self.keys_written_zero.contains(&step.key) {
+                    (step.value, assumed_initial_zero) = (None, true);
                 }
             }
         }
-        let ends = self.txns.iter().skip(1).map(|txn| txn.begin).chain([self.steps.len()]);
+        let ends = self.txns.iter().skip(1).map(|txn| txn.first_step).chain([self.steps.len()]);
         let mut txns: Vec<(usize, usize, usize)> =
-            self.txns.iter().zip(ends).map(|(txn, end)| (txn.session, txn.begin, end)).collect();
+            self.txns.iter().zip(ends).map(|(txn, end)| (txn.session, txn.first_step, end)).collect();
         txns.sort_by_key(|(session, ..)| *session);
         let txns = txns.iter().map(|(session, begin, end)| (self.sessions[*session], &self.steps[*begin..*end]));
-        (PlainSessions::new(self.sessions.len(), txns), begins_at_zero.then_some(BEGAN_AT_ZERO))
+        (PlainSessions::new(self.sessions.len(), txns), assumed_initial_zero.then_some(INITIAL_ZERO_WARNING))
     }
 }
 
 /// Takes a whole number without a sign, and what ends it.
-fn number(rest: &mut &[u8], end: u8) -> Option<u64> {
+fn parse_u64(rest: &mut &[u8], terminator: u8) -> Option<u64> {
     /// So many digits fit into a number with a sign.
-    const DIGITS: usize = 18;
+    const MAX_DIGITS: usize = 18;
     let length = rest.iter().position(|byte| !byte.is_ascii_digit())?;
-    if length == 0 || length > DIGITS || rest[length] != end {
+    if length == 0 || length > MAX_DIGITS || rest[length] != terminator {
         return None;
     }
     let n = rest[..length].iter().fold(0, |n, digit| 10 * n + u64::from(digit - b'0'));
@@ -131,25 +131,25 @@ mod tests {
     use crate::judge;
     use crate::models::Options;
 
-    fn plain(text: &str) -> Option<(PlainSessions, Option<&'static str>)> {
-        read_plain_sessions(text.as_bytes(), None, Limits::default(), Unpacking::default())
+    fn read_fast(text: &str) -> Option<(PlainSessions, Option<&'static str>)> {
+        read_plain_sessions(text.as_bytes(), None, Limits::default(), DecompressionLimits::default())
     }
 
     /// Sessions whose reads show any value of their key, now and then one that nobody wrote.
-    fn draw(random: &mut SplitMix) -> String {
-        let (mut text, mut written, mut next) = (String::new(), BTreeMap::<u64, Vec<u64>>::new(), 1);
-        for txn in 0..3 + random.below(6) {
-            let session = random.below(3);
-            for _ in 0..=random.below(3) {
-                let key = random.below(3);
-                let values = written.entry(key).or_default();
-                let (f, value) = if random.below(2) == 0 {
-                    values.push(next);
-                    next += 1;
-                    ('w', next - 1)
+    fn generate_sessions(rng: &mut SplitMix) -> String {
+        let (mut text, mut written_values, mut next_value) = (String::new(), BTreeMap::<u64, Vec<u64>>::new(), 1);
+        for txn in 0..3 + rng.below(6) {
+            let session = rng.below(3);
+            for _ in 0..=rng.below(3) {
+                let key = rng.below(3);
+                let values = written_values.entry(key).or_default();
+                let (f, value) = if rng.below(2) == 0 {
+                    values.push(next_value);
+                    next_value += 1;
+                    ('w', next_value - 1)
                 } else {
-                    let at = usize::try_from(random.below(values.len() as u64 + 1)).unwrap();
-                    ('r', values.get(at).copied().unwrap_or(if random.below(20) == 0 { 99 } else { 0 }))
+                    let index = usize::try_from(rng.below(values.len() as u64 + 1)).unwrap();
+                    ('r', values.get(index).copied().unwrap_or(if rng.below(20) == 0 { 99 } else { 0 }))
                 };
                 writeln!(text, "{f}({key},{value},{session},{txn})").unwrap();
             }
@@ -158,30 +158,30 @@ mod tests {
     }
 
     #[test]
-    fn the_short_way_says_what_the_long_one_says() {
+    fn fast_path_matches_the_general_reader() {
         let mut counts = [0_u64; 2];
-        for seed in 0..random::histories() {
-            let text = draw(&mut SplitMix(seed));
-            let (sessions, assumed) = plain(&text).unwrap();
+        for seed in 0..random::history_count() {
+            let text = generate_sessions(&mut SplitMix(seed));
+            let (sessions, warning) = read_fast(&text).unwrap();
             let read = read(text.as_bytes(), None).unwrap();
-            assert_eq!(Vec::from_iter(assumed), read.warnings, "seed {seed}: {text}");
+            assert_eq!(Vec::from_iter(warning), read.warnings, "seed {seed}: {text}");
             let model = "rw-register(session)/causal";
-            let short = judge::plain_sessions(model, None, &sessions).unwrap();
-            let long = judge::judge(model, None, &read.history, Options::default()).unwrap();
+            let fast_result = judge::plain_sessions(model, None, &sessions).unwrap();
+            let general_result = judge::judge(model, None, &read.history, Options::default()).unwrap();
             let describe = |levels: &BTreeMap<&str, Verdict>| {
                 levels.iter().map(|(level, verdict)| format!("{level} {}", verdict.is_invalid())).collect::<Vec<_>>()
             };
-            assert_eq!(describe(&short.levels), describe(&long.levels), "seed {seed}: {text}");
-            counts[usize::from(long.verdict.is_invalid())] += 1;
+            assert_eq!(describe(&fast_result.levels), describe(&general_result.levels), "seed {seed}: {text}");
+            counts[usize::from(general_result.verdict.is_invalid())] += 1;
         }
-        assert!(random::histories() < 20_000 || counts.iter().all(|count| *count > 0), "{counts:?}");
+        assert!(random::history_count() < 20_000 || counts.iter().all(|count| *count > 0), "{counts:?}");
     }
 
     #[test]
-    fn what_needs_a_remark_is_left_to_the_long_way() {
-        assert!(plain("w(1,1,1,1)\nr(1,1,2,2)\n").is_some());
-        for other in ["w(1,1,1,1)\nw(1,2,2,2)\nr(1,1,1,1)", "w(1,1,1,-1)", "w(x,1,1,1)", "w(1,1,1,1) ", "w(1,1,1)"] {
-            assert!(plain(other).is_none(), "{other}");
+    fn falls_back_to_the_general_reader_on_unusual_input() {
+        assert!(read_fast("w(1,1,1,1)\nr(1,1,2,2)\n").is_some());
+        for text in ["w(1,1,1,1)\nw(1,2,2,2)\nr(1,1,1,1)", "w(1,1,1,-1)", "w(x,1,1,1)", "w(1,1,1,1) ", "w(1,1,1)"] {
+            assert!(read_fast(text).is_none(), "{text}");
         }
     }
 }

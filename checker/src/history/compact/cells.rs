@@ -20,279 +20,280 @@ const FALSE: Cell = 1 << TAG_BITS;
 const TRUE: Cell = 2 << TAG_BITS;
 
 const TAG_BITS: u32 = 3;
-const CONSTANT: u64 = 0;
-const INT: u64 = 1;
-const TEXT: u64 = 2;
-const NUMBER: u64 = 3;
+const TAG_CONSTANT: u64 = 0;
+const TAG_INT: u64 = 1;
+const TAG_TEXT: u64 = 2;
+const TAG_NUMBER: u64 = 3;
 /// A place among the bytes; inside of these, the value itself follows.
-const PLACE: u64 = 4;
+const TAG_OFFSET: u64 = 4;
 
 /// What begins at a place: how many there are in the higher bits, and in the lowest two what they are.
-const LIST: u64 = 0;
-const MAP: u64 = 1;
+const HEADER_LIST: u64 = 0;
+const HEADER_MAP: u64 = 1;
 /// A sequence of whole numbers alone.
-const INTS: u64 = 2;
+const HEADER_INTS: u64 = 2;
 /// One whole number that is too large for a cell.
-const LARGE: u64 = 3;
+const HEADER_LARGE_INT: u64 = 3;
 
 /// The texts and the longer values behind cells.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Cells {
+pub(crate) struct CellStore {
     texts: Vec<Arc<str>>,
-    numbers: HashMap<Arc<str>, u32, BuildWordHasher>,
+    text_ids: HashMap<Arc<str>, u32, BuildWordHasher>,
     bytes: Vec<u8>,
     text_bytes: usize,
 }
 
-impl Cells {
+impl CellStore {
     /// The number of a text, if it has one.
-    pub(crate) fn known_text(&self, text: &str) -> Option<u32> {
-        self.numbers.get(text).copied()
+    pub(crate) fn lookup_text(&self, text: &str) -> Option<u32> {
+        self.text_ids.get(text).copied()
     }
 
     /// A text's number, a new one if it has none.
     pub(crate) fn text(&mut self, text: &str) -> u32 {
-        if let Some(number) = self.numbers.get(text) {
-            return *number;
+        if let Some(text_id) = self.text_ids.get(text) {
+            return *text_id;
         }
-        self.fresh(text.into())
+        self.insert_text(text.into())
     }
 
-    fn shared_text(&mut self, text: &Arc<str>) -> u32 {
-        if let Some(number) = self.numbers.get(text) {
-            return *number;
+    fn intern_shared(&mut self, text: &Arc<str>) -> u32 {
+        if let Some(text_id) = self.text_ids.get(text) {
+            return *text_id;
         }
-        self.fresh(Arc::clone(text))
+        self.insert_text(Arc::clone(text))
     }
 
-    fn fresh(&mut self, text: Arc<str>) -> u32 {
-        let number = u32::try_from(self.texts.len()).expect("fewer than 2^32 strings fit in memory");
+    fn insert_text(&mut self, text: Arc<str>) -> u32 {
+        let text_id = u32::try_from(self.texts.len()).expect("fewer than 2^32 strings fit in memory");
         self.text_bytes += text.len();
         self.texts.push(Arc::clone(&text));
-        self.numbers.insert(text, number);
-        number
+        self.text_ids.insert(text, text_id);
+        text_id
     }
 
-    pub(crate) fn bytes(&self) -> usize {
+    pub(crate) fn memory_bytes(&self) -> usize {
         /// A text's place in the table and in the row of all, and what the allocator adds to it.
-        const TEXT_BYTES: usize = 2 * size_of::<Arc<str>>() + 4 * size_of::<u64>();
-        self.bytes.len() + self.text_bytes + self.texts.len() * TEXT_BYTES
+        const TEXT_OVERHEAD_BYTES: usize = 2 * size_of::<Arc<str>>() + 4 * size_of::<u64>();
+        self.bytes.len() + self.text_bytes + self.texts.len() * TEXT_OVERHEAD_BYTES
     }
 
     /// The text of that number.
     #[inline]
-    pub(crate) fn text_of(&self, number: u32) -> &Arc<str> {
-        &self.texts[number as usize]
+    pub(crate) fn text_by_id(&self, text_id: u32) -> &Arc<str> {
+        &self.texts[text_id as usize]
     }
 
     /// The cell of the text of that number.
-    pub(crate) fn text_cell(number: u32) -> Cell {
-        u64::from(number) << TAG_BITS | TEXT
+    pub(crate) fn text_cell(text_id: u32) -> Cell {
+        u64::from(text_id) << TAG_BITS | TAG_TEXT
     }
 
     /// The cell of a whole number.
     #[inline]
     pub(crate) fn int_cell(&mut self, n: i64) -> Cell {
-        let folded = zigzag(n);
-        if folded >> (64 - TAG_BITS) == 0 {
-            return folded << TAG_BITS | INT;
+        let encoded = zigzag(n);
+        if encoded >> (64 - TAG_BITS) == 0 {
+            return encoded << TAG_BITS | TAG_INT;
         }
-        let cell = self.next_place();
-        put(&mut self.bytes, LARGE);
+        let cell = self.next_offset_cell();
+        write_varint(&mut self.bytes, HEADER_LARGE_INT);
         self.bytes.extend_from_slice(&n.to_le_bytes());
         cell
     }
 
     /// The cell of a sequence of whole numbers.
     pub(crate) fn ints_cell(&mut self, ints: &[i64]) -> Cell {
-        let cell = self.next_place();
-        self.put_ints(ints.iter().copied(), ints.len());
+        let cell = self.next_offset_cell();
+        self.write_ints(ints.iter().copied(), ints.len());
         cell
     }
 
     /// The cell of any value.
-    pub(crate) fn cell(&mut self, value: &Value) -> Cell {
+    pub(crate) fn encode(&mut self, value: &Value) -> Cell {
         match value {
             Value::Nil => NIL,
             Value::Bool(false) => FALSE,
             Value::Bool(true) => TRUE,
             Value::Int(n) => self.int_cell(*n),
-            Value::Text(text) => Cells::text_cell(self.shared_text(text)),
-            Value::Number(number) => u64::from(self.shared_text(number)) << TAG_BITS | NUMBER,
+            Value::Text(text) => CellStore::text_cell(self.intern_shared(text)),
+            Value::Number(number) => u64::from(self.intern_shared(number)) << TAG_BITS | TAG_NUMBER,
             Value::List(_) | Value::Map(_) => {
-                let cell = self.next_place();
-                self.put_longer(value);
+                let cell = self.next_offset_cell();
+                self.write_collection(value);
                 cell
             }
         }
     }
 
     /// What `cell` is, now that it is the last one that was made: the same as `other`, if they hold the same value.
-    pub(crate) fn same_as(&mut self, other: Cell, cell: Cell) -> Cell {
-        if cell == other || cell & TAGS != PLACE || other & TAGS != PLACE {
+    pub(crate) fn dedup_with(&mut self, other: Cell, cell: Cell) -> Cell {
+        if cell == other || cell & TAG_MASK != TAG_OFFSET || other & TAG_MASK != TAG_OFFSET {
             return cell;
         }
-        let (before, now) = (place(other), place(cell));
+        let (other_offset, cell_offset) = (payload(other), payload(cell));
         // no value's bytes are the beginning of another's
-        if before < now && self.bytes[before..].starts_with(&self.bytes[now..]) {
-            self.bytes.truncate(now);
+        if other_offset < cell_offset && self.bytes[other_offset..].starts_with(&self.bytes[cell_offset..]) {
+            self.bytes.truncate(cell_offset);
             return other;
         }
         cell
     }
 
-    fn next_place(&self) -> Cell {
-        (self.bytes.len() as u64) << TAG_BITS | PLACE
+    fn next_offset_cell(&self) -> Cell {
+        (self.bytes.len() as u64) << TAG_BITS | TAG_OFFSET
     }
 
-    fn put_longer(&mut self, value: &Value) {
+    fn write_collection(&mut self, value: &Value) {
         match value {
             Value::List(items) => {
                 let ints = items.iter().map_while(Value::as_int);
                 if !items.is_empty() && ints.clone().count() == items.len() {
-                    return self.put_ints(ints, items.len());
+                    return self.write_ints(ints, items.len());
                 }
-                put(&mut self.bytes, (items.len() as u64) << 2 | LIST);
-                items.iter().for_each(|item| self.put_item(item));
+                write_varint(&mut self.bytes, (items.len() as u64) << 2 | HEADER_LIST);
+                items.iter().for_each(|item| self.write_item(item));
             }
             Value::Map(entries) => {
-                put(&mut self.bytes, (entries.len() as u64) << 2 | MAP);
+                write_varint(&mut self.bytes, (entries.len() as u64) << 2 | HEADER_MAP);
                 for (key, value) in entries.iter() {
-                    self.put_item(key);
-                    self.put_item(value);
+                    self.write_item(key);
+                    self.write_item(value);
                 }
             }
             _ => unreachable!("all remaining values fit in a cell"),
         }
     }
 
-    fn put_item(&mut self, item: &Value) {
+    fn write_item(&mut self, item: &Value) {
         match item {
             Value::List(_) | Value::Map(_) => {
-                put(&mut self.bytes, PLACE);
-                self.put_longer(item);
+                write_varint(&mut self.bytes, TAG_OFFSET);
+                self.write_collection(item);
             }
             // its bytes would stand before its cell
             Value::Int(n) if zigzag(*n) >> (64 - TAG_BITS) != 0 => {
-                put(&mut self.bytes, PLACE);
-                put(&mut self.bytes, LARGE);
+                write_varint(&mut self.bytes, TAG_OFFSET);
+                write_varint(&mut self.bytes, HEADER_LARGE_INT);
                 self.bytes.extend_from_slice(&n.to_le_bytes());
             }
             item => {
-                let cell = self.cell(item);
-                put(&mut self.bytes, cell);
+                let cell = self.encode(item);
+                write_varint(&mut self.bytes, cell);
             }
         }
     }
 
-    fn put_ints(&mut self, ints: impl Iterator<Item = i64>, count: usize) {
-        put(&mut self.bytes, (count as u64) << 2 | INTS);
-        let (mut before, mut row) = (-1_i64, 0_u64);
+    fn write_ints(&mut self, ints: impl Iterator<Item = i64>, count: usize) {
+        write_varint(&mut self.bytes, (count as u64) << 2 | HEADER_INTS);
+        let (mut previous, mut run_len) = (-1_i64, 0_u64);
         for n in ints {
-            if n == before.wrapping_add(1) {
-                row += 1;
+            if n == previous.wrapping_add(1) {
+                run_len += 1;
             } else {
-                self.put_row(&mut row);
-                put(&mut self.bytes, zigzag(n.wrapping_sub(before).wrapping_sub(1)));
+                self.flush_run(&mut run_len);
+                write_varint(&mut self.bytes, zigzag(n.wrapping_sub(previous).wrapping_sub(1)));
             }
-            before = n;
+            previous = n;
         }
-        self.put_row(&mut row);
+        self.flush_run(&mut run_len);
     }
 
     /// So many numbers that each are one more than the number before.
-    fn put_row(&mut self, row: &mut u64) {
-        if *row > 0 {
+    fn flush_run(&mut self, run_len: &mut u64) {
+        if *run_len > 0 {
             self.bytes.push(0);
-            put(&mut self.bytes, std::mem::take(row));
+            write_varint(&mut self.bytes, std::mem::take(run_len));
         }
     }
 
     /// Whether the cell holds all of its value.
     #[inline]
-    pub(crate) fn is_short(cell: Cell) -> bool {
-        cell & TAGS != PLACE
+    pub(crate) fn is_inline(cell: Cell) -> bool {
+        cell & TAG_MASK != TAG_OFFSET
     }
 
     /// The value of a cell.
     #[inline]
     pub(crate) fn value(&self, cell: Cell) -> Value {
-        let mut at = if cell & TAGS == PLACE { place(cell) } else { 0 };
-        self.value_at(cell, &mut at)
+        let mut offset = if cell & TAG_MASK == TAG_OFFSET { payload(cell) } else { 0 };
+        self.decode_at(cell, &mut offset)
     }
 
-    /// The value of a cell whose longer part, if it has one, begins at `at`.
-    fn value_at(&self, cell: Cell, at: &mut usize) -> Value {
-        match cell & TAGS {
-            CONSTANT => match cell {
+    /// The value of a cell whose longer part, if it has one, begins at `offset`.
+    fn decode_at(&self, cell: Cell, offset: &mut usize) -> Value {
+        match cell & TAG_MASK {
+            TAG_CONSTANT => match cell {
                 NIL => Value::Nil,
                 cell => Value::Bool(cell == TRUE),
             },
-            INT => Value::Int(unzigzag(cell >> TAG_BITS)),
-            TEXT => Value::Text(Arc::clone(&self.texts[place(cell)])),
-            NUMBER => Value::Number(Arc::clone(&self.texts[place(cell)])),
-            _ => self.longer(at),
+            TAG_INT => Value::Int(unzigzag(cell >> TAG_BITS)),
+            TAG_TEXT => Value::Text(Arc::clone(&self.texts[payload(cell)])),
+            TAG_NUMBER => Value::Number(Arc::clone(&self.texts[payload(cell)])),
+            _ => self.read_from_buffer(offset),
         }
     }
 
-    fn longer(&self, at: &mut usize) -> Value {
-        let head = take(&self.bytes, at);
-        let count = size(head >> 2);
-        match head & 3 {
-            INTS => {
-                let mut ints = Ints { bytes: &self.bytes, at, before: -1, row: 0 };
+    fn read_from_buffer(&self, offset: &mut usize) -> Value {
+        let header = read_varint(&self.bytes, offset);
+        let count = to_usize(header >> 2);
+        match header & 3 {
+            HEADER_INTS => {
+                let mut ints = IntListDecoder { bytes: &self.bytes, offset, previous: -1, run_remaining: 0 };
                 Value::List((0..count).map(|_| Value::Int(ints.next())).collect())
             }
-            LIST => Value::List((0..count).map(|_| self.item(at)).collect()),
-            MAP => {
-                let entries: BTreeMap<Value, Value> = (0..count).map(|_| (self.item(at), self.item(at))).collect();
+            HEADER_LIST => Value::List((0..count).map(|_| self.read_item(offset)).collect()),
+            HEADER_MAP => {
+                let entries: BTreeMap<Value, Value> =
+                    (0..count).map(|_| (self.read_item(offset), self.read_item(offset))).collect();
                 Value::Map(Arc::new(entries))
             }
             _ => {
-                let end = *at + size_of::<i64>();
-                let bytes = self.bytes[*at..end].try_into().expect("eight bytes were stored");
-                *at = end;
+                let end = *offset + size_of::<i64>();
+                let bytes = self.bytes[*offset..end].try_into().expect("eight bytes were stored");
+                *offset = end;
                 Value::Int(i64::from_le_bytes(bytes))
             }
         }
     }
 
-    fn item(&self, at: &mut usize) -> Value {
-        let cell = take(&self.bytes, at);
-        self.value_at(cell, at)
+    fn read_item(&self, offset: &mut usize) -> Value {
+        let cell = read_varint(&self.bytes, offset);
+        self.decode_at(cell, offset)
     }
 }
 
-const TAGS: u64 = (1 << TAG_BITS) - 1;
+const TAG_MASK: u64 = (1 << TAG_BITS) - 1;
 
-fn place(cell: Cell) -> usize {
-    size(cell >> TAG_BITS)
+fn payload(cell: Cell) -> usize {
+    to_usize(cell >> TAG_BITS)
 }
 
-fn size(n: u64) -> usize {
+fn to_usize(n: u64) -> usize {
     usize::try_from(n).expect("the length came from a value in memory")
 }
 
-/// The whole numbers of a sequence, as [`Cells::put_ints`] writes them.
-struct Ints<'b, 'a> {
+/// The whole numbers of a sequence, as [`CellStore::write_ints`] writes them.
+struct IntListDecoder<'b, 'a> {
     bytes: &'b [u8],
-    at: &'a mut usize,
-    before: i64,
-    row: u64,
+    offset: &'a mut usize,
+    previous: i64,
+    run_remaining: u64,
 }
 
-impl Ints<'_, '_> {
+impl IntListDecoder<'_, '_> {
     fn next(&mut self) -> i64 {
-        let mut more = 0;
-        if self.row == 0 {
-            more = take(self.bytes, self.at);
-            if more == 0 {
-                self.row = take(self.bytes, self.at);
+        let mut delta = 0;
+        if self.run_remaining == 0 {
+            delta = read_varint(self.bytes, self.offset);
+            if delta == 0 {
+                self.run_remaining = read_varint(self.bytes, self.offset);
             }
         }
-        self.row = self.row.saturating_sub(1);
-        self.before = self.before.wrapping_add(1).wrapping_add(unzigzag(more));
-        self.before
+        self.run_remaining = self.run_remaining.saturating_sub(1);
+        self.previous = self.previous.wrapping_add(1).wrapping_add(unzigzag(delta));
+        self.previous
     }
 }
 
@@ -301,12 +302,12 @@ fn zigzag(n: i64) -> u64 {
     (n << 1 ^ n >> 63).cast_unsigned()
 }
 
-fn unzigzag(folded: u64) -> i64 {
-    (folded >> 1).cast_signed() ^ -(folded & 1).cast_signed()
+fn unzigzag(encoded: u64) -> i64 {
+    (encoded >> 1).cast_signed() ^ -(encoded & 1).cast_signed()
 }
 
 /// Appends a number, seven bits a byte, the last without the highest bit.
-fn put(bytes: &mut Vec<u8>, mut n: u64) {
+fn write_varint(bytes: &mut Vec<u8>, mut n: u64) {
     while n >= 0x80 {
         bytes.push(n.to_le_bytes()[0] | 0x80);
         n >>= 7;
@@ -314,11 +315,11 @@ fn put(bytes: &mut Vec<u8>, mut n: u64) {
     bytes.push(n.to_le_bytes()[0]);
 }
 
-fn take(bytes: &[u8], at: &mut usize) -> u64 {
+fn read_varint(bytes: &[u8], offset: &mut usize) -> u64 {
     let (mut n, mut shift) = (0, 0);
     loop {
-        let byte = bytes[*at];
-        *at += 1;
+        let byte = bytes[*offset];
+        *offset += 1;
         n |= u64::from(byte & 0x7f) << shift;
         if byte < 0x80 {
             return n;

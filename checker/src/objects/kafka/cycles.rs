@@ -10,45 +10,50 @@ use super::Findings;
 use super::traffic::Traffic;
 
 /// Looks for such cycles.
-pub(super) fn circular(traffic: &Traffic<'_>, findings: &mut Findings) {
+pub(super) fn check_cycles(traffic: &Traffic<'_>, findings: &mut Findings) {
     let mut graph = Builder::new(traffic.txns.len());
-    let mut marks = Vec::new();
-    for (at, txn) in (0..).zip(&traffic.txns) {
+    let mut time_points = Vec::new();
+    for (txn_id, txn) in (0..).zip(&traffic.txns) {
         for polled in &txn.polls {
             // of a message that was sent twice nobody knows which was polled
             if let [sender] = traffic.messages[polled.message as usize].senders[..] {
-                graph.edge(sender, at, WR);
+                graph.add_edge(sender, txn_id, WR);
             }
         }
-        marks.push((txn.invoked_at, at, false));
-        let answered = txn.completed_at.filter(|_| txn.ended == Kind::Ok);
-        marks.extend(answered.map(|completed_at| (completed_at, at, true)));
+        time_points.push((txn.invoked_at, txn_id, false));
+        let acked_at = txn.completed_at.filter(|_| txn.outcome == Kind::Ok);
+        time_points.extend(acked_at.map(|completed_at| (completed_at, txn_id, true)));
     }
-    graph.real_time(marks);
+    graph.add_real_time_edges(time_points);
     for (anomaly, cycles) in find(&graph.build()).cycles {
         for cycle in cycles {
-            findings.add(&anomaly.to_string(), &crate::Value::Nil, || contradiction(traffic, &cycle));
+            findings.add(&anomaly.to_string(), &crate::Value::Nil, || cycle_evidence(traffic, &cycle));
         }
     }
 }
 
-fn contradiction(traffic: &Traffic<'_>, cycle: &[Dependency]) -> Evidence {
-    let name = |txn: u32| traffic.index(txn);
-    let why = |step: &Dependency| {
-        let (before, after) = (name(step.from), name(step.to));
+fn cycle_evidence(traffic: &Traffic<'_>, cycle: &[Dependency]) -> Evidence {
+    let index_of = |txn: u32| traffic.index(txn);
+    let describe_edge = |step: &Dependency| {
+        let (before, after) = (index_of(step.from), index_of(step.to));
         if step.kind == REALTIME {
             return format!("#{before} completed before #{after} was invoked");
         }
-        let sent = |message: u32| traffic.messages[message as usize].senders == [step.from];
-        let polled = traffic.txns[step.to as usize].polls.iter().find(|polled| sent(polled.message));
-        let what = polled.map(|polled| format!("{} to {}", traffic.value(polled.message), traffic.log(polled.message)));
-        format!("#{before} sent {}, which #{after} polled", what.unwrap_or_default())
+        let is_from_sender = |message: u32| traffic.messages[message as usize].senders == [step.from];
+        let polled = traffic.txns[step.to as usize].polls.iter().find(|polled| is_from_sender(polled.message));
+        let description =
+            polled.map(|polled| format!("{} to {}", traffic.value(polled.message), traffic.log(polled.message)));
+        format!("#{before} sent {}, which #{after} polled", description.unwrap_or_default())
     };
-    let around = cycle.iter().chain(cycle.first()).map(|step| format!("#{}", name(step.from))).collect::<Vec<_>>();
+    let cycle_labels =
+        cycle.iter().chain(cycle.first()).map(|step| format!("#{}", index_of(step.from))).collect::<Vec<_>>();
     Evidence {
-        summary: format!("each of these operations must precede the next, which is a cycle: {}", around.join(" → ")),
-        operations: cycle.iter().map(|step| name(step.from)).collect(),
-        steps: cycle.iter().map(why).collect(),
+        summary: format!(
+            "each of these operations must precede the next, which is a cycle: {}",
+            cycle_labels.join(" → ")
+        ),
+        operations: cycle.iter().map(|step| index_of(step.from)).collect(),
+        steps: cycle.iter().map(describe_edge).collect(),
         ..Evidence::default()
     }
 }

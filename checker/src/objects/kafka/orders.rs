@@ -8,41 +8,41 @@ use std::collections::BTreeMap;
 use crate::{Evidence, Kind};
 
 use super::Findings;
-use super::places::{Place, Places, Succession, describe};
-use super::traffic::{Mention, Traffic, Txn};
+use super::offsets::{LogEntry, OffsetIndex, Succession, describe};
+use super::traffic::{MessageRef, Traffic, Txn};
 
 /// The last message of each log, and the operation that it is of.
-type Last = BTreeMap<u32, (u32, u32)>;
+type LastMessages = BTreeMap<u32, (u32, u32)>;
 
 /// A message and the one before it, each with its operation.
 #[derive(Clone, Copy)]
-struct Pair {
+struct MessagePair {
     before: (u32, u32),
     after: (u32, u32),
 }
 
 /// The names of what can be wrong between two messages.
-struct Names {
+struct AnomalyNames {
     skip: Option<&'static str>,
-    back: &'static str,
+    backward: &'static str,
 }
 
-const WITHIN_POLLS: Names = Names { skip: Some("int-poll-skip"), back: "int-nonmonotonic-poll" };
+const WITHIN_POLLS: AnomalyNames = AnomalyNames { skip: Some("int-poll-skip"), backward: "int-nonmonotonic-poll" };
 // what others send at the same time comes between
-const WITHIN_SENDS: Names = Names { skip: None, back: "int-nonmonotonic-send" };
-const BETWEEN_POLLS: Names = Names { skip: Some("poll-skip"), back: "nonmonotonic-poll" };
-const BETWEEN_SENDS: Names = Names { skip: None, back: "nonmonotonic-send" };
+const WITHIN_SENDS: AnomalyNames = AnomalyNames { skip: None, backward: "int-nonmonotonic-send" };
+const BETWEEN_POLLS: AnomalyNames = AnomalyNames { skip: Some("poll-skip"), backward: "nonmonotonic-poll" };
+const BETWEEN_SENDS: AnomalyNames = AnomalyNames { skip: None, backward: "nonmonotonic-send" };
 
 /// Looks at every two neighbouring messages of one operation.
-pub(super) fn within(traffic: &Traffic<'_>, places: &Places, findings: &mut Findings) {
-    for (at, txn) in (0..).zip(&traffic.txns) {
+pub(super) fn check_within_operations(traffic: &Traffic<'_>, offsets: &OffsetIndex, findings: &mut Findings) {
+    for (txn_id, txn) in (0..).zip(&traffic.txns) {
         for (mentions, names) in [(&txn.polls, WITHIN_POLLS), (&txn.sends, WITHIN_SENDS)] {
-            let mut last = Last::new();
+            let mut last_messages = LastMessages::new();
             for message in mentions.iter().map(|mention| mention.message) {
                 let key = traffic.messages[message as usize].key;
-                let before = last.insert(key, (message, at));
+                let before = last_messages.insert(key, (message, txn_id));
                 if let Some(before) = before.filter(|_| !txn.rebalanced.contains(&key)) {
-                    compare(traffic, places, &names, Pair { before, after: (message, at) }, findings);
+                    check_pair(traffic, offsets, &names, MessagePair { before, after: (message, txn_id) }, findings);
                 }
             }
         }
@@ -52,92 +52,121 @@ pub(super) fn within(traffic: &Traffic<'_>, places: &Places, findings: &mut Find
 /// What a process did last.
 #[derive(Default)]
 struct Consumer {
-    polled: Last,
-    sent: Last,
+    last_polled: LastMessages,
+    last_sent: LastMessages,
 }
 
 /// Looks at the end of each operation and the beginning of the next of the same process. Of a consumer whose keys the
 /// system chooses nothing is expected.
-pub(super) fn between(traffic: &Traffic<'_>, places: &Places, chosen: bool, findings: &mut Findings) {
+pub(super) fn check_between_operations(
+    traffic: &Traffic<'_>,
+    offsets: &OffsetIndex,
+    system_assigns_keys: bool,
+    findings: &mut Findings,
+) {
     let mut consumers: BTreeMap<u64, Consumer> = BTreeMap::new();
-    for (at, txn) in (0..).zip(&traffic.txns) {
+    for (txn_id, txn) in (0..).zip(&traffic.txns) {
         let consumer = consumers.entry(txn.process).or_default();
-        if let Some(follows) = &txn.follows {
-            consumer.polled.retain(|key, _| follows.contains(key));
-            consumer.sent.retain(|key, _| follows.contains(key));
+        if let Some(assigned_keys) = &txn.assigned_keys {
+            consumer.last_polled.retain(|key, _| assigned_keys.contains(key));
+            consumer.last_sent.retain(|key, _| assigned_keys.contains(key));
         }
-        let mut look = |last: &Last, mentions: &[Mention], names: &Names| {
-            for (key, message) in firsts(traffic, mentions) {
-                if let Some(before) = last.get(&key) {
-                    compare(traffic, places, names, Pair { before: *before, after: (message, at) }, findings);
+        let mut check_continuity = |last_messages: &LastMessages, mentions: &[MessageRef], names: &AnomalyNames| {
+            for (key, message) in first_message_per_log(traffic, mentions) {
+                if let Some(before) = last_messages.get(&key) {
+                    check_pair(
+                        traffic,
+                        offsets,
+                        names,
+                        MessagePair { before: *before, after: (message, txn_id) },
+                        findings,
+                    );
                 }
             }
         };
-        if !chosen {
-            look(&consumer.polled, &txn.polls, &BETWEEN_POLLS);
+        if !system_assigns_keys {
+            check_continuity(&consumer.last_polled, &txn.polls, &BETWEEN_POLLS);
         }
-        if txn.ended != Kind::Fail {
-            look(&consumer.sent, &txn.sends, &BETWEEN_SENDS);
+        if txn.outcome != Kind::Fail {
+            check_continuity(&consumer.last_sent, &txn.sends, &BETWEEN_SENDS);
         }
-        consumer.go_on(traffic, txn, at);
+        consumer.advance(traffic, txn, txn_id);
     }
 }
 
 impl Consumer {
-    fn go_on(&mut self, traffic: &Traffic<'_>, txn: &Txn, at: u32) {
-        let key = |mention: &Mention| traffic.messages[mention.message as usize].key;
-        if txn.ended == Kind::Ok {
-            self.polled.extend(txn.polls.iter().map(|polled| (key(polled), (polled.message, at))));
+    fn advance(&mut self, traffic: &Traffic<'_>, txn: &Txn, txn_id: u32) {
+        let key = |mention: &MessageRef| traffic.messages[mention.message as usize].key;
+        if txn.outcome == Kind::Ok {
+            self.last_polled.extend(txn.polls.iter().map(|polled| (key(polled), (polled.message, txn_id))));
         }
-        if txn.ended != Kind::Fail {
-            self.sent.extend(txn.sends.iter().map(|sent| (key(sent), (sent.message, at))));
+        if txn.outcome != Kind::Fail {
+            self.last_sent.extend(txn.sends.iter().map(|sent| (key(sent), (sent.message, txn_id))));
         }
     }
 }
 
 /// The first message of each log.
-fn firsts(traffic: &Traffic<'_>, mentions: &[Mention]) -> BTreeMap<u32, u32> {
-    let mut firsts = BTreeMap::new();
+fn first_message_per_log(traffic: &Traffic<'_>, mentions: &[MessageRef]) -> BTreeMap<u32, u32> {
+    let mut first_messages = BTreeMap::new();
     for mention in mentions {
-        firsts.entry(traffic.messages[mention.message as usize].key).or_insert(mention.message);
+        first_messages.entry(traffic.messages[mention.message as usize].key).or_insert(mention.message);
     }
-    firsts
+    first_messages
 }
 
-fn compare(traffic: &Traffic<'_>, places: &Places, names: &Names, pair: Pair, findings: &mut Findings) {
+fn check_pair(
+    traffic: &Traffic<'_>,
+    offsets: &OffsetIndex,
+    names: &AnomalyNames,
+    pair: MessagePair,
+    findings: &mut Findings,
+) {
     let log = traffic.log(pair.after.0);
-    match (places.step(pair.before.0, pair.after.0), names.skip) {
-        (Succession::Back, _) => findings.add(names.back, log, || contradiction(traffic, places, pair, None)),
-        (Succession::Skips(over), Some(skip)) => {
-            findings.add(skip, log, || contradiction(traffic, places, pair, Some(over)));
+    match (offsets.succession(pair.before.0, pair.after.0), names.skip) {
+        (Succession::Backward, _) => findings.add(names.backward, log, || order_evidence(traffic, offsets, pair, None)),
+        (Succession::Skips(skipped), Some(skip)) => {
+            findings.add(skip, log, || order_evidence(traffic, offsets, pair, Some(skipped)));
         }
         _ => {}
     }
 }
 
-/// `over` is a place that was skipped; without one, the later message is not behind the earlier.
-fn contradiction(traffic: &Traffic<'_>, places: &Places, pair: Pair, over: Option<Place>) -> Evidence {
+/// `skipped` is a place that was skipped; without one, the later message is not behind the earlier.
+fn order_evidence(
+    traffic: &Traffic<'_>,
+    offsets: &OffsetIndex,
+    pair: MessagePair,
+    skipped: Option<LogEntry>,
+) -> Evidence {
     let ((before, earlier), (after, later)) = (pair.before, pair.after);
-    let name = |txn: u32| traffic.index(txn);
-    let (log, first, then) = (traffic.log(after), traffic.value(before), traffic.value(after));
+    let index_of = |txn: u32| traffic.index(txn);
+    let (log, first_value, second_value) = (traffic.log(after), traffic.value(before), traffic.value(after));
     let is_sent = traffic.txns[later as usize].sends.iter().any(|sent| sent.message == after);
-    let did = if is_sent { "sent" } else { "polled" };
-    let whose =
-        if earlier == later { String::new() } else { format!(" (the last message that #{} {did})", name(earlier)) };
-    let wrong = match over {
-        Some(over) => format!("skips {} at offset {}", traffic.value(over.message), over.offset),
+    let verb = if is_sent { "sent" } else { "polled" };
+    let origin_note = if earlier == later {
+        String::new()
+    } else {
+        format!(" (the last message that #{} {verb})", index_of(earlier))
+    };
+    let problem = match skipped {
+        Some(skipped) => format!("skips {} at offset {}", traffic.value(skipped.message), skipped.offset),
         None if before == after => "repeats the same message".to_owned(),
         None => "goes backward in the log".to_owned(),
     };
-    let shown = [before, after].into_iter().filter_map(|message| Some(places.ends(message)?.0)).chain(over);
-    let mut shown: Vec<Place> = shown.collect();
-    crate::sort::by_key(&mut shown, |place| place.offset);
-    shown.dedup();
+    let entries =
+        [before, after].into_iter().filter_map(|message| Some(offsets.first_and_last(message)?.0)).chain(skipped);
+    let mut entries: Vec<LogEntry> = entries.collect();
+    crate::sort::by_key(&mut entries, |entry| entry.offset);
+    entries.dedup();
     Evidence {
-        summary: format!("#{} {did} {then} in {log} after {first}{whose}, which {wrong}", name(later)),
-        operations: shown.iter().map(|place| place.told_by).chain([earlier, later]).map(name).collect(),
-        steps: shown.into_iter().map(|place| describe(traffic, place)).collect(),
-        culprit: Some(name(later)),
+        summary: format!(
+            "#{} {verb} {second_value} in {log} after {first_value}{origin_note}, which {problem}",
+            index_of(later)
+        ),
+        operations: entries.iter().map(|entry| entry.reported_by).chain([earlier, later]).map(index_of).collect(),
+        steps: entries.into_iter().map(|entry| describe(traffic, entry)).collect(),
+        culprit: Some(index_of(later)),
         ..Evidence::default()
     }
 }

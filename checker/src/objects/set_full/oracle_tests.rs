@@ -2,99 +2,108 @@
 
 use std::fmt::Write;
 
-use super::{Fate, SetFull, acknowledged, failed};
+use super::{ElementOutcome, SetFull, is_acknowledged_add, is_failed_add};
 use crate::history::Operation;
-use crate::history::drawing::draw;
-use crate::history::random::{SplitMix, histories};
+use crate::history::notation::parse_history;
+use crate::history::random::{SplitMix, history_count};
 use crate::{History, Outcome, Value};
 
 /// Adds of a few elements, some of them again and again, and reads that show any of them or a stranger.
-fn sets(seed: u64) -> History {
-    let mut random = SplitMix(seed);
+fn random_history(seed: u64) -> History {
+    let mut rng = SplitMix(seed);
     let mut lines = String::new();
-    let mut open: [Option<(bool, u64)>; 3] = [None; 3];
-    for _ in 0..random.below(26) {
-        let process = usize::try_from(random.below(3)).expect("small");
-        match open[process].take() {
+    let mut in_flight: [Option<(bool, u64)>; 3] = [None; 3];
+    for _ in 0..rng.below(26) {
+        let process = usize::try_from(rng.below(3)).expect("small");
+        match in_flight[process].take() {
             None => {
-                let (adds, element) = (random.below(3) > 0, random.below(4));
-                open[process] = Some((adds, element));
-                let asked = if adds { format!("add {element}") } else { "read".to_owned() };
-                writeln!(lines, "{process} invoke {asked}").unwrap();
+                let (is_add, element) = (rng.below(3) > 0, rng.below(4));
+                in_flight[process] = Some((is_add, element));
+                let request = if is_add { format!("add {element}") } else { "read".to_owned() };
+                writeln!(lines, "{process} invoke {request}").unwrap();
             }
             Some((true, element)) => {
-                let end = ["ok", "ok", "ok", "fail", "info"][usize::try_from(random.below(5)).expect("small")];
-                writeln!(lines, "{process} {end} add {element}").unwrap();
+                let outcome = ["ok", "ok", "ok", "fail", "info"][usize::try_from(rng.below(5)).expect("small")];
+                writeln!(lines, "{process} {outcome} add {element}").unwrap();
             }
             Some((false, _)) => {
                 // mostly what is there, in any order, sometimes twice
-                let shown: Vec<String> = (0..5).filter(|_| random.below(3) > 0).map(|n| (n % 4).to_string()).collect();
-                writeln!(lines, "{process} ok read [{}]", shown.join(" ")).unwrap();
+                let elements: Vec<String> = (0..5).filter(|_| rng.below(3) > 0).map(|n| (n % 4).to_string()).collect();
+                writeln!(lines, "{process} ok read [{}]", elements.join(" ")).unwrap();
             }
         }
     }
-    draw(&lines)
+    parse_history(&lines)
 }
 
 /// What the module says of an element, read by read: its fate, the operation that made it known, the last read that misses
 /// it, whether it was stale, and the read that shows it twice.
-type Story = (Fate, Option<u64>, Option<u64>, bool, Option<u64>);
+type ElementSummary = (ElementOutcome, Option<u64>, Option<u64>, bool, Option<u64>);
 
-fn defined(checker: SetFull, operations: &[Operation<'_>], element: &Value) -> Story {
+fn reference_summary(checker: SetFull, operations: &[Operation<'_>], element: &Value) -> ElementSummary {
     let adds: Vec<_> = operations.iter().filter(|o| o.f() == "add" && o.invocation.value == *element).collect();
-    let times = |read: &Operation<'_>| match read.outcome() {
+    let occurrences = |read: &Operation<'_>| match read.outcome() {
         Outcome::Ok(Value::List(items)) => items.iter().filter(|item| *item == element).count(),
         _ => 0,
     };
     let reads: Vec<_> =
         operations.iter().filter(|o| o.f() == "read" && matches!(o.outcome(), Outcome::Ok(Value::List(_)))).collect();
-    let shown: Vec<_> = reads.iter().filter(|read| times(read) > 0).collect();
-    let twice = reads.iter().find(|read| times(read) > 1).map(|read| read.index());
-    let tried = |read: &&&&Operation<'_>| !adds.iter().any(|add| Some(add.invoked_at) < read.completed_at);
-    if let Some(early) = shown.iter().find(tried) {
-        return (Fate::Phantom, Some(early.index()), None, false, twice);
+    let present_in: Vec<_> = reads.iter().filter(|read| occurrences(read) > 0).collect();
+    let duplicated_in = reads.iter().find(|read| occurrences(read) > 1).map(|read| read.index());
+    let precedes_all_adds = |read: &&&&Operation<'_>| !adds.iter().any(|add| Some(add.invoked_at) < read.completed_at);
+    if let Some(phantom_read) = present_in.iter().find(precedes_all_adds) {
+        return (ElementOutcome::Phantom, Some(phantom_read.index()), None, false, duplicated_in);
     }
-    if adds.iter().all(|add| failed(add)) {
-        let fate = if shown.is_empty() { Fate::Failed } else { Fate::FailedButVisible };
-        return (fate, None, None, false, twice);
+    if adds.iter().all(|add| is_failed_add(add)) {
+        let outcome = if present_in.is_empty() { ElementOutcome::Failed } else { ElementOutcome::FailedButVisible };
+        return (outcome, None, None, false, duplicated_in);
     }
-    let knowing = adds.iter().filter(|add| acknowledged(add)).chain(shown.iter().copied());
-    let Some(known) = knowing.min_by_key(|by| by.completed_at) else {
-        return (Fate::NeverRead, None, None, false, twice);
+    let confirmations = adds.iter().filter(|add| is_acknowledged_add(add)).chain(present_in.iter().copied());
+    let Some(known) = confirmations.min_by_key(|op| op.completed_at) else {
+        return (ElementOutcome::NeverRead, None, None, false, duplicated_in);
     };
-    let missing: Vec<_> = reads.iter().filter(|read| times(read) == 0).collect();
-    let later = |read: &&&&Operation<'_>| Some(read.invoked_at) > known.completed_at;
-    let last_shown = shown.last().map(|read| read.invoked_at);
-    let last_missing = missing.last().map(|read| read.invoked_at);
+    let absent_from: Vec<_> = reads.iter().filter(|read| occurrences(read) == 0).collect();
+    let is_after_known = |read: &&&&Operation<'_>| Some(read.invoked_at) > known.completed_at;
+    let last_present = present_in.last().map(|read| read.invoked_at);
+    let last_missing = absent_from.last().map(|read| read.invoked_at);
     let is_settled = |read: &&&Operation<'_>| checker.settled_from.is_some_and(|from| read.index() >= from);
-    let is_stale = missing.iter().any(|read| later(&read));
-    let fate = if missing.iter().any(|read| later(&read) && is_settled(read)) {
-        Fate::Lost
-    } else if last_shown > last_missing {
-        Fate::Stable
+    let is_stale = absent_from.iter().any(|read| is_after_known(&read));
+    let outcome = if absent_from.iter().any(|read| is_after_known(&read) && is_settled(read)) {
+        ElementOutcome::Lost
+    } else if last_present > last_missing {
+        ElementOutcome::Stable
     } else if is_stale {
-        Fate::Lost
+        ElementOutcome::Lost
     } else {
-        Fate::NeverRead
+        ElementOutcome::NeverRead
     };
-    let stale = fate == Fate::Stable && is_stale;
-    (fate, Some(known.index()), missing.last().map(|read| read.index()), stale, twice)
+    let stale = outcome == ElementOutcome::Stable && is_stale;
+    (outcome, Some(known.index()), absent_from.last().map(|read| read.index()), stale, duplicated_in)
 }
 
 #[test]
-fn a_few_facts_say_of_each_element_what_all_reads_say() {
-    let mut fates = std::collections::BTreeMap::new();
-    for seed in 0..histories() {
-        let history = sets(seed);
+fn element_summaries_match_the_reference_implementation() {
+    let mut outcome_counts = std::collections::BTreeMap::new();
+    for seed in 0..history_count() {
+        let history = random_history(seed);
         let settled_from = (seed % 3 == 0).then_some(seed % 20);
         let checker = SetFull { linearizable: false, settled_from };
         let operations = history.operations().expect("all are paired");
-        for found in checker.report(&history).expect("all are paired").elements {
-            let element = Value::Int(found.element.parse().expect("a number"));
-            let story = (found.fate, found.known, found.last_absent, found.stale_for.is_some(), found.duplicated_in);
-            assert_eq!(story, defined(checker, &operations, &element), "seed {seed}: {element}");
-            *fates.entry(format!("{:?}", found.fate)).or_insert(0_u32) += 1;
+        for reported in checker.report(&history).expect("all are paired").elements {
+            let element = Value::Int(reported.element.parse().expect("a number"));
+            let summary = (
+                reported.fate,
+                reported.known,
+                reported.last_absent,
+                reported.stale_for.is_some(),
+                reported.duplicated_in,
+            );
+            assert_eq!(summary, reference_summary(checker, &operations, &element), "seed {seed}: {element}");
+            *outcome_counts.entry(format!("{:?}", reported.fate)).or_insert(0_u32) += 1;
         }
     }
-    assert!(histories() < 20_000 || fates.len() == 6 && fates.values().all(|seen| *seen > 100), "{fates:?}");
+    assert!(
+        history_count() < 20_000 || outcome_counts.len() == 6 && outcome_counts.values().all(|count| *count > 100),
+        "{outcome_counts:?}"
+    );
 }

@@ -2,19 +2,19 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use super::view::Obliged;
+use super::view::RequiredWrite;
 
 /// Why one write is older than another. Numbers are places among all accesses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Why {
+pub(super) enum EdgeReason {
     /// One process made them in this order.
-    Own,
+    ProcessOrder,
     /// The later one replaced the older.
     Replaced,
     /// The process of the later one had seen the older in this read.
     ReadBefore { read: usize },
     /// This read had to include the older one and shows the later.
-    Shown { read: usize, obliged: Obliged },
+    ObservedByRead { read: usize, requirement: RequiredWrite },
 }
 
 /// `from` is older than `to`.
@@ -22,63 +22,67 @@ pub(super) enum Why {
 pub(super) struct Edge {
     pub(super) from: usize,
     pub(super) to: usize,
-    pub(super) why: Why,
+    pub(super) reason: EdgeReason,
 }
 
 /// A shortest cycle, if the constraints can't all be kept.
-pub(super) fn cycle(edges: &[Edge]) -> Option<Vec<Edge>> {
-    let mut after: BTreeMap<usize, Vec<&Edge>> = BTreeMap::new();
+pub(super) fn shortest_cycle(edges: &[Edge]) -> Option<Vec<Edge>> {
+    let mut outgoing: BTreeMap<usize, Vec<&Edge>> = BTreeMap::new();
     for edge in edges {
-        after.entry(edge.from).or_default().push(edge);
+        outgoing.entry(edge.from).or_default().push(edge);
     }
-    let rest = undecided(edges, &after);
+    let remaining = remove_acyclic_writes(edges, &outgoing);
     let mut best: Option<Vec<Edge>> = None;
-    for &start in rest.keys() {
-        if let Some(found) = back_to(start, &after, &rest)
-            && best.as_ref().is_none_or(|best| found.len() < best.len())
+    for &start in remaining.keys() {
+        if let Some(cycle) = shortest_cycle_through(start, &outgoing, &remaining)
+            && best.as_ref().is_none_or(|best| cycle.len() < best.len())
         {
-            best = Some(found);
+            best = Some(cycle);
         }
     }
     best
 }
 
 /// What is left after taking away, again and again, the writes that nothing left is older than (Kahn 1962).
-fn undecided(edges: &[Edge], after: &BTreeMap<usize, Vec<&Edge>>) -> BTreeMap<usize, usize> {
-    let mut older: BTreeMap<usize, usize> = edges.iter().map(|edge| (edge.from, 0)).collect();
+fn remove_acyclic_writes(edges: &[Edge], outgoing: &BTreeMap<usize, Vec<&Edge>>) -> BTreeMap<usize, usize> {
+    let mut in_degree: BTreeMap<usize, usize> = edges.iter().map(|edge| (edge.from, 0)).collect();
     for edge in edges {
-        *older.entry(edge.to).or_default() += 1;
+        *in_degree.entry(edge.to).or_default() += 1;
     }
-    let mut free: Vec<usize> = older.iter().filter(|(_, count)| **count == 0).map(|(write, _)| *write).collect();
-    while let Some(write) = free.pop() {
-        older.remove(&write);
-        for edge in after.get(&write).into_iter().flatten() {
-            let count = older.get_mut(&edge.to).expect("only writes without a remaining predecessor were removed");
+    let mut ready: Vec<usize> = in_degree.iter().filter(|(_, count)| **count == 0).map(|(write, _)| *write).collect();
+    while let Some(write) = ready.pop() {
+        in_degree.remove(&write);
+        for edge in outgoing.get(&write).into_iter().flatten() {
+            let count = in_degree.get_mut(&edge.to).expect("only writes without a remaining predecessor were removed");
             *count -= 1;
             if *count == 0 {
-                free.push(edge.to);
+                ready.push(edge.to);
             }
         }
     }
-    older
+    in_degree
 }
 
-/// A shortest way from a write back to itself, among `rest`.
-fn back_to(start: usize, after: &BTreeMap<usize, Vec<&Edge>>, rest: &BTreeMap<usize, usize>) -> Option<Vec<Edge>> {
-    let mut reached: BTreeMap<usize, Edge> = BTreeMap::new();
-    let mut open = VecDeque::from([start]);
-    while let Some(at) = open.pop_front() {
-        for &&edge in after.get(&at).into_iter().flatten().filter(|edge| rest.contains_key(&edge.to)) {
+/// A shortest way from a write back to itself, among `remaining`.
+fn shortest_cycle_through(
+    start: usize,
+    outgoing: &BTreeMap<usize, Vec<&Edge>>,
+    remaining: &BTreeMap<usize, usize>,
+) -> Option<Vec<Edge>> {
+    let mut parent_edges: BTreeMap<usize, Edge> = BTreeMap::new();
+    let mut queue = VecDeque::from([start]);
+    while let Some(write) = queue.pop_front() {
+        for &&edge in outgoing.get(&write).into_iter().flatten().filter(|edge| remaining.contains_key(&edge.to)) {
             if edge.to == start {
-                let mut way = vec![edge];
-                while way[way.len() - 1].from != start {
-                    way.push(reached[&way[way.len() - 1].from]);
+                let mut path = vec![edge];
+                while path[path.len() - 1].from != start {
+                    path.push(parent_edges[&path[path.len() - 1].from]);
                 }
-                way.reverse();
-                return Some(way);
+                path.reverse();
+                return Some(path);
             }
-            reached.entry(edge.to).or_insert_with(|| {
-                open.push_back(edge.to);
+            parent_edges.entry(edge.to).or_insert_with(|| {
+                queue.push_back(edge.to);
                 edge
             });
         }

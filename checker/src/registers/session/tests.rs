@@ -1,213 +1,237 @@
 //! Hand-drawn sessions on both sides of the line, and random ones against the definition.
 
 use super::*;
-use crate::history::drawing::{anomalies, draw, registers};
+use crate::history::notation::{anomalies, expand_register_ops, parse_history};
 use crate::history::random;
-use crate::registers::access::{accesses, sources, traceable};
+use crate::registers::access::{decode_accesses, drop_unobserved_writes, find_source_writes};
 
 /// The guarantees that are broken, as `ryw mr mw wfr`.
-fn broken(operations: &str) -> String {
-    let history = draw(&registers(operations));
-    let broken = |guarantee: &&(Guarantee, &str)| Session::new(guarantee.0).check(&history).is_invalid();
-    let all: Vec<(Guarantee, &str)> = Guarantee::ALL.into_iter().zip(["ryw", "mr", "mw", "wfr"]).collect();
-    all.iter().filter(broken).map(|(_, name)| *name).collect::<Vec<_>>().join(" ")
+fn violated_guarantees(operations: &str) -> String {
+    let history = parse_history(&expand_register_ops(operations));
+    let is_violated = |guarantee: &&(Guarantee, &str)| Session::new(guarantee.0).check(&history).is_invalid();
+    let guarantees: Vec<(Guarantee, &str)> = Guarantee::ALL.into_iter().zip(["ryw", "mr", "mw", "wfr"]).collect();
+    guarantees.iter().filter(is_violated).map(|(_, name)| *name).collect::<Vec<_>>().join(" ")
 }
 
 #[test]
-fn a_process_sees_what_it_wrote() {
-    assert_eq!(broken("1wx1 1rx1"), "");
-    assert_eq!(broken("1wx1 1rx0"), "ryw");
-    assert_eq!(broken("1wx1 1wx2 1rx1"), "ryw");
-    assert_eq!(broken("1wx1 2wx2 1rx2"), "");
-    assert_eq!(broken("1wx1 2rx0"), "");
+fn read_your_writes_rejects_missing_own_writes() {
+    assert_eq!(violated_guarantees("1wx1 1rx1"), "");
+    assert_eq!(violated_guarantees("1wx1 1rx0"), "ryw");
+    assert_eq!(violated_guarantees("1wx1 1wx2 1rx1"), "ryw");
+    assert_eq!(violated_guarantees("1wx1 2wx2 1rx2"), "");
+    assert_eq!(violated_guarantees("1wx1 2rx0"), "");
 }
 
 #[test]
-fn a_process_never_sees_less_than_it_has_seen() {
-    assert_eq!(broken("1wx1 1wx2 2rx1 2rx2"), "");
-    assert_eq!(broken("1wx1 1wx2 2rx2 2rx1"), "mr");
-    assert_eq!(broken("1wx1 2rx1 2rx0"), "mr");
+fn monotonic_reads_rejects_a_return_to_an_older_value() {
+    assert_eq!(violated_guarantees("1wx1 1wx2 2rx1 2rx2"), "");
+    assert_eq!(violated_guarantees("1wx1 1wx2 2rx2 2rx1"), "mr");
+    assert_eq!(violated_guarantees("1wx1 2rx1 2rx0"), "mr");
     // whichever of two writes is the older, there and back again is back once
-    assert_eq!(broken("1wx1 2wx2 3rx1 3rx2 3rx1"), "mr");
+    assert_eq!(violated_guarantees("1wx1 2wx2 3rx1 3rx2 3rx1"), "mr");
     // two processes may differ, as in causal memory
-    assert_eq!(broken("1wx1 2wx2 3rx1 3rx2 4rx2 4rx1"), "");
+    assert_eq!(violated_guarantees("1wx1 2wx2 3rx1 3rx2 4rx2 4rx1"), "");
 }
 
 #[test]
-fn whoever_sees_a_write_sees_what_its_process_wrote_before() {
-    assert_eq!(broken("1wx1 1wy2 2ry2 2rx1"), "");
-    assert_eq!(broken("1wx1 1wy2 2ry2 2rx0"), "mw");
-    assert_eq!(broken("1wx1 1wx3 1wy2 2ry2 2rx1"), "mw");
-    assert_eq!(broken("1wx1 1wy2 2rx0 2ry2"), "");
+fn monotonic_writes_requires_the_writers_earlier_writes() {
+    assert_eq!(violated_guarantees("1wx1 1wy2 2ry2 2rx1"), "");
+    assert_eq!(violated_guarantees("1wx1 1wy2 2ry2 2rx0"), "mw");
+    assert_eq!(violated_guarantees("1wx1 1wx3 1wy2 2ry2 2rx1"), "mw");
+    assert_eq!(violated_guarantees("1wx1 1wy2 2rx0 2ry2"), "");
 }
 
 #[test]
-fn whoever_sees_a_write_sees_what_its_process_read_before() {
-    assert_eq!(broken("1wx1 2rx1 2wy2 3ry2 3rx1"), "");
-    assert_eq!(broken("1wx1 2rx1 2wy2 3ry2 3rx0"), "wfr");
-    assert_eq!(broken("1wx1 2rx1 2wy2 3ry2 3wz3 4rz3 4rx0"), "wfr");
-    assert_eq!(broken("1rx1 1wx1"), "wfr");
-    assert_eq!(broken("1wx1 2wy2 3ry2 3rx0"), "");
+fn writes_follow_reads_requires_the_writes_that_the_writer_read() {
+    assert_eq!(violated_guarantees("1wx1 2rx1 2wy2 3ry2 3rx1"), "");
+    assert_eq!(violated_guarantees("1wx1 2rx1 2wy2 3ry2 3rx0"), "wfr");
+    assert_eq!(violated_guarantees("1wx1 2rx1 2wy2 3ry2 3wz3 4rz3 4rx0"), "wfr");
+    assert_eq!(violated_guarantees("1rx1 1wx1"), "wfr");
+    assert_eq!(violated_guarantees("1wx1 2wy2 3ry2 3rx0"), "");
 }
 
 #[test]
-fn what_nobody_wrote_breaks_every_guarantee_and_equal_values_decide_none() {
-    assert_eq!(broken("1rx7"), "ryw mr mw wfr");
-    let twice = "1 invoke write x=1\n1 ok write x=1\n2 invoke write x=1\n2 ok write x=1";
+fn unwritten_values_are_invalid_and_duplicate_values_are_unknown() {
+    assert_eq!(violated_guarantees("1rx7"), "ryw mr mw wfr");
+    let duplicate_writes = "1 invoke write x=1\n1 ok write x=1\n2 invoke write x=1\n2 ok write x=1";
     for guarantee in Guarantee::ALL {
-        assert_eq!(anomalies(&Session::new(guarantee), twice), "unknown");
+        assert_eq!(anomalies(&Session::new(guarantee), duplicate_writes), "unknown");
         assert_eq!(anomalies(&Session::new(guarantee), "1 invoke write x=1\n1 ok write x=1"), "vacuous");
     }
 }
 
 #[test]
-fn claims_and_refusals_are_reads() {
-    let claimed = "1 invoke claim x=1\n1 ok claim x=1\n2 invoke claim x=2\n2 ok claim x={refused 1}\n";
-    let check = |lines: &str| anomalies(&Session::new(Guarantee::MonotonicReads), &format!("{claimed}{lines}"));
+fn successful_and_refused_claims_count_as_reads() {
+    let claims = "1 invoke claim x=1\n1 ok claim x=1\n2 invoke claim x=2\n2 ok claim x={refused 1}\n";
+    let check = |lines: &str| anomalies(&Session::new(Guarantee::MonotonicReads), &format!("{claims}{lines}"));
     assert_eq!(check("2 invoke read x=nil\n2 ok read x=1"), "valid");
     assert_eq!(check("2 invoke read x=nil\n2 ok read x=nil"), "not-monotonic-reads");
     assert_eq!(check("2 invoke claim x=3\n2 ok claim x=3"), "not-monotonic-reads");
 }
 
 #[test]
-fn what_was_not_answered_may_happen_after_what_its_process_does_next() {
-    let late = "1 invoke write x=1\n1 info write x=1\n1 invoke read x=nil\n1 ok read x=nil\n\
+fn an_indeterminate_write_may_take_effect_after_later_operations_of_its_process() {
+    let late_write = "1 invoke write x=1\n1 info write x=1\n1 invoke read x=nil\n1 ok read x=nil\n\
                 2 invoke read x=nil\n2 ok read x=1\n1 invoke write y=2\n1 ok write y=2\n\
                 3 invoke read y=nil\n3 ok read y=2\n3 invoke read x=nil\n3 ok read x=nil\n";
     for guarantee in Guarantee::ALL {
-        assert_eq!(anomalies(&Session::new(guarantee), late).replace("vacuous", "valid"), "valid");
+        assert_eq!(anomalies(&Session::new(guarantee), late_write).replace("vacuous", "valid"), "valid");
     }
 }
 
 #[test]
-fn evidence_names_the_reads_and_what_they_had_to_show() {
-    let history = draw(
+fn evidence_lists_the_reads_and_the_required_writes() {
+    let history = parse_history(
         "1 invoke write x=1\n1 ok write x=1\n1 invoke write x=2\n1 ok write x=2\n\
          2 invoke read x=nil\n2 ok read x=2\n2 invoke read x=nil\n2 ok read x=1",
     );
-    let Verdict::Invalid(all) = Session::new(Guarantee::MonotonicReads).check(&history) else {
+    let Verdict::Invalid(evidence) = Session::new(Guarantee::MonotonicReads).check(&history) else {
         panic!("the value goes backward")
     };
-    assert_eq!(all[0].operations, [0, 2, 4, 6]);
-    assert_eq!(all[0].culprit, Some(6));
-    assert_eq!(all[0].key, "\"x\"");
-    assert!(all[0].steps.last().unwrap().contains("the same process had already seen it in #4"), "{:?}", all[0].steps);
+    assert_eq!(evidence[0].operations, [0, 2, 4, 6]);
+    assert_eq!(evidence[0].culprit, Some(6));
+    assert_eq!(evidence[0].key, "\"x\"");
+    assert!(
+        evidence[0].steps.last().unwrap().contains("the same process had already seen it in #4"),
+        "{:?}",
+        evidence[0].steps
+    );
 }
 
 /// A history as the definition speaks of it. Numbers are places among all accesses.
-struct Definition<'a, 'h> {
-    all: &'a [Access<'h>],
+struct BruteForce<'a, 'h> {
+    accesses: &'a [Access<'h>],
     sources: &'a [Option<usize>],
     guarantee: Guarantee,
 }
 
-impl Definition<'_, '_> {
-    fn earlier(&self, at: usize) -> impl Iterator<Item = usize> {
-        (0..at).filter(move |&other| self.all[other].incarnation == self.all[at].incarnation)
+impl BruteForce<'_, '_> {
+    fn earlier_in_session(&self, index: usize) -> impl Iterator<Item = usize> {
+        (0..index).filter(move |&other| self.accesses[other].incarnation == self.accesses[index].incarnation)
     }
 
-    fn completed_writes_before(&self, at: usize) -> Vec<usize> {
-        self.earlier(at).filter(|&one| self.all[one].wrote().is_some() && !self.all[one].pending()).collect()
+    fn completed_writes_before(&self, index: usize) -> Vec<usize> {
+        self.earlier_in_session(index)
+            .filter(|&other| self.accesses[other].written_value().is_some() && !self.accesses[other].is_pending())
+            .collect()
     }
 
     /// The writes that a read must include.
-    fn must_include(&self, read: usize) -> Vec<usize> {
-        let shown_so_far = || self.earlier(read).chain([read]).filter_map(|one| self.sources[one]);
+    fn required_writes(&self, read: usize) -> Vec<usize> {
+        let observed_writes = || self.earlier_in_session(read).chain([read]).filter_map(|index| self.sources[index]);
         match self.guarantee {
             Guarantee::ReadYourWrites => self.completed_writes_before(read),
-            Guarantee::MonotonicReads => self.earlier(read).filter_map(|one| self.sources[one]).collect(),
-            Guarantee::MonotonicWrites => shown_so_far().flat_map(|seen| self.completed_writes_before(seen)).collect(),
+            Guarantee::MonotonicReads => {
+                self.earlier_in_session(read).filter_map(|index| self.sources[index]).collect()
+            }
+            Guarantee::MonotonicWrites => {
+                observed_writes().flat_map(|write| self.completed_writes_before(write)).collect()
+            }
             Guarantee::WritesFollowReads => {
-                let mut known: Vec<usize> = shown_so_far().collect();
-                let mut all = Vec::new();
-                let mut at = 0;
-                while at < known.len() {
-                    for source in self.earlier(known[at]).chain([known[at]]).filter_map(|one| self.sources[one]) {
-                        all.push(source);
-                        if !known.contains(&source) {
-                            known.push(source);
+                let mut reachable: Vec<usize> = observed_writes().collect();
+                let mut required = Vec::new();
+                let mut cursor = 0;
+                while cursor < reachable.len() {
+                    for source in self
+                        .earlier_in_session(reachable[cursor])
+                        .chain([reachable[cursor]])
+                        .filter_map(|index| self.sources[index])
+                    {
+                        required.push(source);
+                        if !reachable.contains(&source) {
+                            reachable.push(source);
                         }
                     }
-                    at += 1;
+                    cursor += 1;
                 }
-                all
+                required
             }
         }
     }
 
     /// Whether the order keeps what everybody keeps.
-    fn is_kept(&self, order: &[usize]) -> bool {
-        let is_older =
-            |a: usize, b: usize| order.iter().position(|&one| one == a) < order.iter().position(|&one| one == b);
+    fn satisfies_shared_constraints(&self, order: &[usize]) -> bool {
+        let is_older = |a: usize, b: usize| {
+            order.iter().position(|&index| index == a) < order.iter().position(|&index| index == b)
+        };
         order.iter().all(|&write| {
-            let follows = self.guarantee == Guarantee::WritesFollowReads;
-            let here = |one: &usize| self.all[*one].key == self.all[write].key;
-            let read = self.earlier(write).filter(here).filter_map(|one| self.sources[one]).filter(|_| follows);
-            let made = self.completed_writes_before(write).into_iter().filter(here);
-            made.chain(read).chain(self.sources[write]).all(|before| is_older(before, write))
+            let writes_follow_reads = self.guarantee == Guarantee::WritesFollowReads;
+            let has_same_key = |index: &usize| self.accesses[*index].key == self.accesses[write].key;
+            let observed_writes = self
+                .earlier_in_session(write)
+                .filter(has_same_key)
+                .filter_map(|index| self.sources[index])
+                .filter(|_| writes_follow_reads);
+            let own_writes = self.completed_writes_before(write).into_iter().filter(has_same_key);
+            own_writes.chain(observed_writes).chain(self.sources[write]).all(|before| is_older(before, write))
         })
     }
 
     fn holds(&self) -> bool {
-        let writes = |key: &Value| -> Vec<usize> {
-            let here = |one: &usize| self.all[*one].key == key && self.all[*one].wrote().is_some();
-            (0..self.all.len()).filter(here).collect()
+        let writes_to = |key: &Value| -> Vec<usize> {
+            let matches_key =
+                |access: &usize| self.accesses[*access].key == key && self.accesses[*access].written_value().is_some();
+            (0..self.accesses.len()).filter(matches_key).collect()
         };
-        self.all.iter().all(|one| {
+        self.accesses.iter().all(|access| {
             let reads = |read: &usize| {
-                let read = &self.all[*read];
-                read.incarnation == one.incarnation && read.key == one.key && read.observed().is_some()
+                let read = &self.accesses[*read];
+                read.incarnation == access.incarnation && read.key == access.key && read.observed().is_some()
             };
-            let reads: Vec<usize> = (0..self.all.len()).filter(reads).collect();
-            any_order(&mut writes(one.key), 0, &mut |order| {
-                let age = |write: usize| order.iter().position(|&one| one == write);
-                let fits = |&read: &usize| {
-                    let here = |write: &usize| self.all[*write].key == one.key;
+            let reads: Vec<usize> = (0..self.accesses.len()).filter(reads).collect();
+            any_permutation(&mut writes_to(access.key), 0, &mut |order| {
+                let position_of = |write: usize| order.iter().position(|&access| access == write);
+                let is_consistent = |&read: &usize| {
+                    let matches_key = |write: &usize| self.accesses[*write].key == access.key;
                     // None, the initial value, is older than every place
-                    let shown = self.sources[read].and_then(age);
-                    self.must_include(read).into_iter().filter(here).all(|write| age(write) <= shown)
+                    let observed_position = self.sources[read].and_then(position_of);
+                    self.required_writes(read)
+                        .into_iter()
+                        .filter(matches_key)
+                        .all(|write| position_of(write) <= observed_position)
                 };
-                self.is_kept(order) && reads.iter().all(fits)
+                self.satisfies_shared_constraints(order) && reads.iter().all(is_consistent)
             })
         })
     }
 }
 
-/// Whether any order of `rest` behind the first `fixed` passes.
-fn any_order(all: &mut Vec<usize>, fixed: usize, passes: &mut dyn FnMut(&[usize]) -> bool) -> bool {
-    if fixed == all.len() {
-        return passes(all);
+/// Whether any order of `rest` behind the first `fixed_len` passes.
+fn any_permutation(items: &mut Vec<usize>, fixed_len: usize, predicate: &mut dyn FnMut(&[usize]) -> bool) -> bool {
+    if fixed_len == items.len() {
+        return predicate(items);
     }
-    (fixed..all.len()).any(|next| {
-        all.swap(fixed, next);
-        let found = any_order(all, fixed + 1, passes);
-        all.swap(fixed, next);
-        found
+    (fixed_len..items.len()).any(|next| {
+        items.swap(fixed_len, next);
+        let accepted = any_permutation(items, fixed_len + 1, predicate);
+        items.swap(fixed_len, next);
+        accepted
     })
 }
 
 #[test]
-fn agrees_with_every_order_tried_on_random_histories() {
+fn agrees_with_brute_force_on_random_histories() {
     let mut counts = [[0_u64; 2]; 4];
-    for seed in 0..random::histories() {
-        let history = random::registers(seed);
-        let all = traceable(accesses(&history, &Value::Nil).unwrap());
-        let Ok(sources) = sources(&all, &Value::Nil) else { continue };
+    for seed in 0..random::history_count() {
+        let history = random::register_history(seed);
+        let all_accesses = drop_unobserved_writes(decode_accesses(&history, &Value::Nil).unwrap());
+        let Ok(sources) = find_source_writes(&all_accesses, &Value::Nil) else { continue };
         for (guarantee, counts) in Guarantee::ALL.into_iter().zip(&mut counts) {
-            let truth = Definition { all: &all, sources: &sources, guarantee }.holds();
+            let expected_valid = BruteForce { accesses: &all_accesses, sources: &sources, guarantee }.holds();
             let verdict = Session::new(guarantee).check(&history);
             assert_eq!(
                 verdict.is_invalid(),
-                !truth,
+                !expected_valid,
                 "{guarantee:?}, seed {seed}: {verdict:?} {}",
-                all.iter().map(Access::describe).collect::<Vec<_>>().join("\n")
+                all_accesses.iter().map(Access::describe).collect::<Vec<_>>().join("\n")
             );
-            counts[usize::from(truth)] += 1;
+            counts[usize::from(expected_valid)] += 1;
         }
     }
     println!("(violated, satisfied) for each guarantee: {counts:?}");
     assert!(
-        random::histories() < 20_000 || counts.iter().all(|[broken, kept]| *broken > 100 && *kept > 100),
+        random::history_count() < 20_000
+            || counts.iter().all(|[violated, satisfied]| *violated > 100 && *satisfied > 100),
         "{counts:?}"
     );
 }

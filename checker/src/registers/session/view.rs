@@ -3,14 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::Guarantee;
-use super::order::{Edge, Why, cycle};
+use super::order::{Edge, EdgeReason, shortest_cycle};
 use crate::limits::Budget;
 use crate::registers::access::Access;
 use crate::{Cause, Value};
 
 /// A write that a process must include from now on. Numbers are places among all accesses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Obliged {
+pub(super) struct RequiredWrite {
     pub(super) write: usize,
     /// The process's own access since which it must.
     pub(super) since: usize,
@@ -19,194 +19,218 @@ pub(super) struct Obliged {
 }
 
 /// Why a guarantee does not hold.
-pub(super) enum Broken {
+pub(super) enum Violation {
     /// A read shows the initial value and had to include a write.
-    Initial { read: usize, obliged: Obliged },
+    ReadInitialValue { read: usize, required: RequiredWrite },
     /// Writes would be older than themselves.
     Cycle(Vec<Edge>),
 }
 
-impl Broken {
+impl Violation {
     /// The accesses that it speaks of.
     pub(super) fn operations(&self) -> Vec<usize> {
-        let of = |read: usize, obliged: &Obliged| {
-            let all = [Some(read), Some(obliged.write), Some(obliged.since), obliged.through];
-            all.into_iter().flatten().collect::<Vec<_>>()
+        let involved_accesses = |read: usize, required: &RequiredWrite| {
+            let indices = [Some(read), Some(required.write), Some(required.since), required.through];
+            indices.into_iter().flatten().collect::<Vec<_>>()
         };
         match self {
-            Broken::Initial { read, obliged } => of(*read, obliged),
-            Broken::Cycle(edges) => {
-                let why = |edge: &Edge| match &edge.why {
-                    Why::Own | Why::Replaced => Vec::new(),
-                    Why::ReadBefore { read } => vec![*read],
-                    Why::Shown { read, obliged } => of(*read, obliged),
+            Violation::ReadInitialValue { read, required } => involved_accesses(*read, required),
+            Violation::Cycle(edges) => {
+                let supporting_accesses = |edge: &Edge| match &edge.reason {
+                    EdgeReason::ProcessOrder | EdgeReason::Replaced => Vec::new(),
+                    EdgeReason::ReadBefore { read } => vec![*read],
+                    EdgeReason::ObservedByRead { read, requirement: required } => involved_accesses(*read, required),
                 };
-                edges.iter().flat_map(|edge| [vec![edge.from, edge.to], why(edge)].concat()).collect()
+                edges.iter().flat_map(|edge| [vec![edge.from, edge.to], supporting_accesses(edge)].concat()).collect()
             }
         }
     }
 }
 
 /// The answer about all processes.
-pub(super) enum Judged {
-    Kept {
+pub(super) enum CheckResult {
+    Satisfied {
         /// Whether any read had to include anything.
         tested: bool,
     },
-    Broken(Broken),
+    Violated(Violation),
     Unknown(Cause),
 }
 
 /// The bound that is passed with so many pairs compared, those of one process among them.
-fn bound(budget: &Budget, pairs: usize, own: usize) -> Option<Cause> {
-    let states = budget.limits.states;
-    let too_many = (pairs as u64 > states).then_some(Cause::States(states));
+fn exceeded_limit(budget: &Budget, total_pairs: usize, process_pairs: usize) -> Option<Cause> {
+    let max_states = budget.limits.states;
+    let state_limit_exceeded = (total_pairs as u64 > max_states).then_some(Cause::States(max_states));
     // each is an edge, in a vector that grows by doubling and once more in the search for a cycle
-    too_many.or_else(|| budget.out_of_memory(4 * own * size_of::<Edge>())).or_else(|| budget.out_of_time())
+    state_limit_exceeded
+        .or_else(|| budget.out_of_memory(4 * process_pairs * size_of::<Edge>()))
+        .or_else(|| budget.out_of_time())
 }
 
 /// A history of registers, process by process.
 pub(super) struct Sessions<'a, 'h> {
-    all: &'a [Access<'h>],
+    accesses: &'a [Access<'h>],
     sources: &'a [Option<usize>],
     guarantee: Guarantee,
     processes: BTreeMap<usize, Vec<usize>>,
     /// The place of each access in its process.
-    place: Vec<usize>,
+    position_in_process: Vec<usize>,
     /// What orders the writes of each key for everybody.
-    base: BTreeMap<&'h Value, Vec<Edge>>,
+    shared_edges: BTreeMap<&'h Value, Vec<Edge>>,
 }
 
 /// One process, as far as it came.
 #[derive(Default)]
 struct View<'h> {
-    obliged: BTreeMap<&'h Value, Vec<Obliged>>,
-    known: BTreeSet<usize>,
+    required: BTreeMap<&'h Value, Vec<RequiredWrite>>,
+    required_indices: BTreeSet<usize>,
     /// How far into each process's past it must look.
-    looked: BTreeMap<usize, usize>,
+    scanned_len: BTreeMap<usize, usize>,
     /// What its reads say about the order of the writes of each key.
     edges: BTreeMap<&'h Value, Vec<Edge>>,
 }
 
 impl<'a, 'h> Sessions<'a, 'h> {
-    pub(super) fn new(all: &'a [Access<'h>], sources: &'a [Option<usize>], guarantee: Guarantee) -> Sessions<'a, 'h> {
+    pub(super) fn new(
+        accesses: &'a [Access<'h>],
+        sources: &'a [Option<usize>],
+        guarantee: Guarantee,
+    ) -> Sessions<'a, 'h> {
         let mut processes: BTreeMap<usize, Vec<usize>> = BTreeMap::new();
-        let mut place = Vec::with_capacity(all.len());
-        for (at, access) in all.iter().enumerate() {
-            let own = processes.entry(access.incarnation).or_default();
-            place.push(own.len());
-            own.push(at);
+        let mut position_in_process = Vec::with_capacity(accesses.len());
+        for (index, access) in accesses.iter().enumerate() {
+            let session = processes.entry(access.incarnation).or_default();
+            position_in_process.push(session.len());
+            session.push(index);
         }
-        let mut sessions = Sessions { all, sources, guarantee, processes, place, base: BTreeMap::new() };
-        sessions.base = sessions.base();
+        let mut sessions =
+            Sessions { accesses, sources, guarantee, processes, position_in_process, shared_edges: BTreeMap::new() };
+        sessions.shared_edges = sessions.build_shared_edges();
         sessions
     }
 
-    fn base(&self) -> BTreeMap<&'h Value, Vec<Edge>> {
-        let mut base: BTreeMap<&Value, Vec<Edge>> = BTreeMap::new();
-        for own in self.processes.values() {
-            let mut last: BTreeMap<&Value, usize> = BTreeMap::new();
-            let mut read: BTreeMap<&Value, Vec<usize>> = BTreeMap::new();
-            for &to in own {
-                let access = &self.all[to];
-                let edges = base.entry(access.key).or_default();
-                if access.wrote().is_some() {
-                    edges.extend(last.get(access.key).map(|&from| Edge { from, to, why: Why::Own }));
-                    edges.extend(self.sources[to].map(|from| Edge { from, to, why: Why::Replaced }));
-                    let follows =
-                        |&read: &usize| Some(Edge { from: self.sources[read]?, to, why: Why::ReadBefore { read } });
+    fn build_shared_edges(&self) -> BTreeMap<&'h Value, Vec<Edge>> {
+        let mut edges_by_key: BTreeMap<&Value, Vec<Edge>> = BTreeMap::new();
+        for session in self.processes.values() {
+            let mut last_write: BTreeMap<&Value, usize> = BTreeMap::new();
+            let mut earlier_reads: BTreeMap<&Value, Vec<usize>> = BTreeMap::new();
+            for &to in session {
+                let access = &self.accesses[to];
+                let edges = edges_by_key.entry(access.key).or_default();
+                if access.written_value().is_some() {
+                    edges.extend(last_write.get(access.key).map(|&from| Edge {
+                        from,
+                        to,
+                        reason: EdgeReason::ProcessOrder,
+                    }));
+                    edges.extend(self.sources[to].map(|from| Edge { from, to, reason: EdgeReason::Replaced }));
+                    let edge_from_read = |&earlier_reads: &usize| {
+                        Some(Edge {
+                            from: self.sources[earlier_reads]?,
+                            to,
+                            reason: EdgeReason::ReadBefore { read: earlier_reads },
+                        })
+                    };
                     if self.guarantee == Guarantee::WritesFollowReads {
-                        edges.extend(read.remove(access.key).iter().flatten().filter_map(follows));
+                        edges.extend(earlier_reads.remove(access.key).iter().flatten().filter_map(edge_from_read));
                     }
                     // one that was not answered may take effect after the next
-                    if !access.pending() {
-                        last.insert(access.key, to);
+                    if !access.is_pending() {
+                        last_write.insert(access.key, to);
                     }
                 }
-                read.entry(access.key).or_default().push(to);
+                earlier_reads.entry(access.key).or_default().push(to);
             }
         }
-        base
+        edges_by_key
     }
 
     /// Judges process by process; stops at the first that is broken, or at a bound.
-    pub(super) fn judge(&self, budget: &Budget) -> Judged {
-        if let Some(edges) = self.base.values().find_map(|edges| cycle(edges)) {
-            return Judged::Broken(Broken::Cycle(edges));
+    pub(super) fn check(&self, budget: &Budget) -> CheckResult {
+        if let Some(edges) = self.shared_edges.values().find_map(|edges| shortest_cycle(edges)) {
+            return CheckResult::Violated(Violation::Cycle(edges));
         }
         let mut pairs = 0;
-        for own in self.processes.values() {
-            let (mut view, before) = (View::default(), pairs);
-            for &at in own {
-                match self.look(&mut view, at) {
-                    Ok(compared) => pairs += compared,
-                    Err(broken) => return Judged::Broken(broken),
+        for session in self.processes.values() {
+            let (mut view, pairs_at_start) = (View::default(), pairs);
+            for &index in session {
+                match self.apply_access(&mut view, index) {
+                    Ok(new_pairs) => pairs += new_pairs,
+                    Err(violation) => return CheckResult::Violated(violation),
                 }
-                if let Some(cause) = bound(budget, pairs, pairs - before) {
-                    return Judged::Unknown(cause);
+                if let Some(cause) = exceeded_limit(budget, pairs, pairs - pairs_at_start) {
+                    return CheckResult::Unknown(cause);
                 }
             }
-            let explained = view.edges.iter().find_map(|(key, edges)| {
-                let base = self.base.get(key).map_or(&[][..], Vec::as_slice);
-                cycle(&[base, edges].concat())
+            let found_cycle = view.edges.iter().find_map(|(key, edges)| {
+                let shared_edges = self.shared_edges.get(key).map_or(&[][..], Vec::as_slice);
+                shortest_cycle(&[shared_edges, edges].concat())
             });
-            if let Some(edges) = explained {
-                return Judged::Broken(Broken::Cycle(edges));
+            if let Some(edges) = found_cycle {
+                return CheckResult::Violated(Violation::Cycle(edges));
             }
         }
-        Judged::Kept { tested: pairs > 0 }
+        CheckResult::Satisfied { tested: pairs > 0 }
     }
 
     /// The process does its next access; how many pairs of versions that compared.
-    fn look(&self, view: &mut View<'h>, at: usize) -> Result<usize, Broken> {
-        let access = &self.all[at];
-        let compared = if access.observed().is_some() { self.observe(view, at)? } else { 0 };
-        let obliges = match self.guarantee {
-            Guarantee::ReadYourWrites => Some(at).filter(|_| access.wrote().is_some() && !access.pending()),
-            Guarantee::MonotonicReads => self.sources[at],
+    fn apply_access(&self, view: &mut View<'h>, index: usize) -> Result<usize, Violation> {
+        let access = &self.accesses[index];
+        let pair_count = if access.observed().is_some() { self.apply_read(view, index)? } else { 0 };
+        let new_requirement = match self.guarantee {
+            Guarantee::ReadYourWrites => {
+                Some(index).filter(|_| access.written_value().is_some() && !access.is_pending())
+            }
+            Guarantee::MonotonicReads => self.sources[index],
             Guarantee::MonotonicWrites | Guarantee::WritesFollowReads => None,
         };
-        if let Some(write) = obliges {
-            self.oblige(view, Obliged { write, since: at, through: None });
+        if let Some(write) = new_requirement {
+            self.require(view, RequiredWrite { write, since: index, through: None });
         }
-        Ok(compared)
+        Ok(pair_count)
     }
 
-    fn observe(&self, view: &mut View<'h>, read: usize) -> Result<usize, Broken> {
-        let (key, shown) = (self.all[read].key, self.sources[read]);
-        if let Some(write) = shown {
-            self.look_back(view, read, write);
+    fn apply_read(&self, view: &mut View<'h>, read: usize) -> Result<usize, Violation> {
+        let (key, observed_write) = (self.accesses[read].key, self.sources[read]);
+        if let Some(write) = observed_write {
+            self.require_predecessors(view, read, write);
         }
-        let obliged = view.obliged.get(key).map_or(&[][..], Vec::as_slice);
-        match (shown, obliged.first()) {
-            (None, Some(&obliged)) => return Err(Broken::Initial { read, obliged }),
+        let required = view.required.get(key).map_or(&[][..], Vec::as_slice);
+        match (observed_write, required.first()) {
+            (None, Some(&required)) => return Err(Violation::ReadInitialValue { read, required }),
             (None, None) => {}
             (Some(to), _) => {
-                let older = obliged.iter().filter(|obliged| obliged.write != to);
-                let edges = older.map(|&obliged| Edge { from: obliged.write, to, why: Why::Shown { read, obliged } });
+                let older = required.iter().filter(|required| required.write != to);
+                let edges = older.map(|&required| Edge {
+                    from: required.write,
+                    to,
+                    reason: EdgeReason::ObservedByRead { read, requirement: required },
+                });
                 view.edges.entry(key).or_default().extend(edges);
             }
         }
-        Ok(obliged.len())
+        Ok(required.len())
     }
 
-    /// What the writer of `seen` had done before.
-    fn look_back(&self, view: &mut View<'h>, since: usize, seen: usize) {
-        let mut open = vec![seen];
-        while let Some(through) = open.pop() {
-            let process = self.all[through].incarnation;
-            let from = view.looked.get(&process).copied().unwrap_or(0);
+    /// What the writer of `observed_write` had done before.
+    fn require_predecessors(&self, view: &mut View<'h>, since: usize, observed_write: usize) {
+        let mut stack = vec![observed_write];
+        while let Some(through) = stack.pop() {
+            let process = self.accesses[through].incarnation;
+            let from = view.scanned_len.get(&process).copied().unwrap_or(0);
             // a compare-and-set has seen what it replaced
-            let to = self.place[through] + usize::from(self.guarantee == Guarantee::WritesFollowReads);
-            view.looked.insert(process, from.max(to));
-            for &at in self.processes[&process].get(from..to).into_iter().flatten() {
-                match (self.guarantee, self.sources[at]) {
-                    (Guarantee::MonotonicWrites, _) if self.all[at].wrote().is_some() && !self.all[at].pending() => {
-                        self.oblige(view, Obliged { write: at, since, through: Some(through) });
+            let to = self.position_in_process[through] + usize::from(self.guarantee == Guarantee::WritesFollowReads);
+            view.scanned_len.insert(process, from.max(to));
+            for &index in self.processes[&process].get(from..to).into_iter().flatten() {
+                match (self.guarantee, self.sources[index]) {
+                    (Guarantee::MonotonicWrites, _)
+                        if self.accesses[index].written_value().is_some() && !self.accesses[index].is_pending() =>
+                    {
+                        self.require(view, RequiredWrite { write: index, since, through: Some(through) });
                     }
                     (Guarantee::WritesFollowReads, Some(write)) => {
-                        self.oblige(view, Obliged { write, since, through: Some(through) });
-                        open.push(write);
+                        self.require(view, RequiredWrite { write, since, through: Some(through) });
+                        stack.push(write);
                     }
                     _ => {}
                 }
@@ -214,9 +238,9 @@ impl<'a, 'h> Sessions<'a, 'h> {
         }
     }
 
-    fn oblige(&self, view: &mut View<'h>, obliged: Obliged) {
-        if view.known.insert(obliged.write) {
-            view.obliged.entry(self.all[obliged.write].key).or_default().push(obliged);
+    fn require(&self, view: &mut View<'h>, required: RequiredWrite) {
+        if view.required_indices.insert(required.write) {
+            view.required.entry(self.accesses[required.write].key).or_default().push(required);
         }
     }
 }

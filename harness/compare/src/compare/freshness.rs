@@ -8,30 +8,30 @@ use std::time::Duration;
 
 use netsplit_checker::{History, Operation, Outcome, Value};
 
-use crate::comparison::REGISTERS;
-use crate::comparison::measure::Share;
+use crate::comparison::REGISTER_WORKLOADS;
+use crate::comparison::measure::Ratio;
 
 /// The kind of object that a workload reads and writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Object {
+pub(super) enum ObjectKind {
     Register,
     Counter,
 }
 
-impl Object {
+impl ObjectKind {
     /// Returns the object of a workload, or `None` if this module cannot measure the workload.
-    pub(super) fn of_workload(workload: &str) -> Option<Object> {
+    pub(super) fn from_workload(workload: &str) -> Option<ObjectKind> {
         match workload {
-            "ping" | "counter" => Some(Object::Counter),
-            _ => REGISTERS.contains(&workload).then_some(Object::Register),
+            "ping" | "counter" => Some(ObjectKind::Counter),
+            _ => REGISTER_WORKLOADS.contains(&workload).then_some(ObjectKind::Register),
         }
     }
 
     /// Returns the model with which `netsplit check` rejects a stale read of this object.
     pub(super) fn strict_model(self) -> &'static str {
         match self {
-            Object::Register => "cas-register",
-            Object::Counter => "counter",
+            ObjectKind::Register => "cas-register",
+            ObjectKind::Counter => "counter",
         }
     }
 }
@@ -40,15 +40,15 @@ impl Object {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Freshness {
     /// Successful reads that missed a write that was acknowledged before the read began.
-    pub(super) stale_reads: Share,
+    pub(super) stale_reads: Ratio,
     /// Acknowledged writes that no final read reflects. Keys without a final read are not counted.
-    pub(super) lost_writes: Share,
+    pub(super) lost_writes: Ratio,
     /// The key of a stale read.
     pub(super) stale_key: Option<Value>,
 }
 
 /// Counts the anomalies in `history`. The reads that begin at `final_reads_from` or later are the final reads.
-pub(super) fn count(object: Object, history: &History, final_reads_from: Duration) -> Freshness {
+pub(super) fn count_anomalies(object: ObjectKind, history: &History, final_reads_from: Duration) -> Freshness {
     let mut by_key: BTreeMap<&Value, Vec<Operation<'_>>> = BTreeMap::new();
     for operation in history.operations().into_iter().flatten() {
         by_key.entry(&operation.invocation.key).or_default().push(operation);
@@ -56,28 +56,29 @@ pub(super) fn count(object: Object, history: &History, final_reads_from: Duratio
     let mut freshness = Freshness::default();
     for (key, operations) in by_key {
         let writes = Writes::new(object, &operations);
-        let mut fewest_missed_by_final_read = None::<u64>;
+        let mut min_missed_by_final_read = None::<u64>;
         for read in operations.iter().filter(|operation| operation.f() == "read") {
             let Outcome::Ok(value) = read.outcome() else { continue };
             let is_stale = writes.is_stale(value, read.invoked_at);
-            freshness.stale_reads.count(is_stale);
+            freshness.stale_reads.record(is_stale);
             if is_stale {
                 freshness.stale_key.get_or_insert_with(|| key.clone());
             }
             if read.invocation.time >= final_reads_from {
-                let missed = writes.missed(value, read.invoked_at);
-                fewest_missed_by_final_read = Some(fewest_missed_by_final_read.map_or(missed, |n| n.min(missed)));
+                let missed_writes = writes.count_missed(value, read.invoked_at);
+                min_missed_by_final_read =
+                    Some(min_missed_by_final_read.map_or(missed_writes, |n| n.min(missed_writes)));
             }
         }
-        if let Some(lost) = fewest_missed_by_final_read {
-            freshness.lost_writes.add(Share { hits: lost, all: writes.acknowledged.len() as u64 });
+        if let Some(lost) = min_missed_by_final_read {
+            freshness.lost_writes.add(Ratio { hits: lost, all: writes.acknowledged.len() as u64 });
         }
     }
     freshness
 }
 
 /// An acknowledged write. Positions are indexes into the history.
-struct Acknowledged {
+struct AcknowledgedWrite {
     invoked_at: usize,
     completed_at: usize,
     /// The latest invocation among this write and the writes that were acknowledged before it.
@@ -86,16 +87,16 @@ struct Acknowledged {
 
 /// The writes to one key.
 struct Writes<'h> {
-    object: Object,
+    object: ObjectKind,
     /// Sorted by completion.
-    acknowledged: Vec<Acknowledged>,
+    acknowledged: Vec<AcknowledgedWrite>,
     /// For each value of a register, the last position at which a write of that value can have taken effect.
-    written_by: BTreeMap<&'h Value, usize>,
+    last_effect_index: BTreeMap<&'h Value, usize>,
 }
 
 impl<'h> Writes<'h> {
-    fn new(object: Object, operations: &[Operation<'h>]) -> Writes<'h> {
-        let mut writes = Writes { object, acknowledged: Vec::new(), written_by: BTreeMap::new() };
+    fn new(object: ObjectKind, operations: &[Operation<'h>]) -> Writes<'h> {
+        let mut writes = Writes { object, acknowledged: Vec::new(), last_effect_index: BTreeMap::new() };
         for write in operations.iter().filter(|operation| operation.f() != "read") {
             let completed_at = match write.outcome() {
                 Outcome::Fail => continue,
@@ -105,10 +106,10 @@ impl<'h> Writes<'h> {
             };
             let argument = &write.invocation.value;
             let value = argument.as_list().filter(|_| write.f() == "cas").and_then(<[Value]>::last).unwrap_or(argument);
-            let written_by = writes.written_by.entry(value).or_default();
-            *written_by = completed_at.unwrap_or(usize::MAX).max(*written_by);
+            let last_effect_index = writes.last_effect_index.entry(value).or_default();
+            *last_effect_index = completed_at.unwrap_or(usize::MAX).max(*last_effect_index);
             let acknowledged =
-                |completed_at| Acknowledged { invoked_at: write.invoked_at, completed_at, latest_invocation: 0 };
+                |completed_at| AcknowledgedWrite { invoked_at: write.invoked_at, completed_at, latest_invocation: 0 };
             writes.acknowledged.extend(completed_at.map(acknowledged));
         }
         writes.acknowledged.sort_unstable_by_key(|write| write.completed_at);
@@ -120,21 +121,21 @@ impl<'h> Writes<'h> {
         writes
     }
 
-    fn acknowledged_before(&self, position: usize) -> &[Acknowledged] {
+    fn acknowledged_before(&self, position: usize) -> &[AcknowledgedWrite] {
         &self.acknowledged[..self.acknowledged.partition_point(|write| write.completed_at < position)]
     }
 
     /// Returns the position from which any new write overwrites `value`. A value that was never written has no such
     /// position, unless it is the initial value: reading it is a different anomaly, which the checkers report.
     fn overwritten_from(&self, value: &Value) -> usize {
-        self.written_by.get(value).copied().unwrap_or(if value.is_nil() { 0 } else { usize::MAX })
+        self.last_effect_index.get(value).copied().unwrap_or(if value.is_nil() { 0 } else { usize::MAX })
     }
 
-    /// Returns whether [`Writes::missed`] is above zero, in logarithmic time.
+    /// Returns whether [`Writes::count_missed`] is above zero, in logarithmic time.
     fn is_stale(&self, value: &Value, read_at: usize) -> bool {
         match self.object {
-            Object::Counter => self.missed(value, read_at) > 0,
-            Object::Register => {
+            ObjectKind::Counter => self.count_missed(value, read_at) > 0,
+            ObjectKind::Register => {
                 let last = self.acknowledged_before(read_at).last();
                 last.is_some_and(|write| write.latest_invocation >= self.overwritten_from(value))
             }
@@ -142,17 +143,17 @@ impl<'h> Writes<'h> {
     }
 
     /// Counts the acknowledged writes that a read of `value`, invoked at `read_at`, certainly does not reflect.
-    fn missed(&self, value: &Value, read_at: usize) -> u64 {
-        let before = self.acknowledged_before(read_at);
+    fn count_missed(&self, value: &Value, read_at: usize) -> u64 {
+        let earlier_writes = self.acknowledged_before(read_at);
         match self.object {
             // The counter workloads only increment by one.
-            Object::Counter => {
-                let seen = value.as_int().and_then(|count| u64::try_from(count).ok()).unwrap_or(0);
-                (before.len() as u64).saturating_sub(seen)
+            ObjectKind::Counter => {
+                let observed_count = value.as_int().and_then(|count| u64::try_from(count).ok()).unwrap_or(0);
+                (earlier_writes.len() as u64).saturating_sub(observed_count)
             }
-            Object::Register => {
+            ObjectKind::Register => {
                 let overwritten_from = self.overwritten_from(value);
-                before.iter().filter(|write| write.invoked_at >= overwritten_from).count() as u64
+                earlier_writes.iter().filter(|write| write.invoked_at >= overwritten_from).count() as u64
             }
         }
     }
@@ -195,17 +196,17 @@ mod tests {
     fn a_write_is_lost_only_if_no_final_read_reflects_it() {
         let counts = |object, operations: &[(&'static str, i64)]| {
             let Freshness { stale_reads, lost_writes, .. } =
-                count(object, &sequential(operations), Duration::from_secs(6));
+                count_anomalies(object, &sequential(operations), Duration::from_secs(6));
             [stale_reads.hits, stale_reads.all, lost_writes.hits, lost_writes.all]
         };
         let register =
             |reads: [i64; 2]| [("write", 1), ("write", 2), ("write", 3), ("read", reads[0]), ("read", reads[1])];
-        assert_eq!(counts(Object::Register, &register([3, 3])), [0, 2, 0, 3]);
-        assert_eq!(counts(Object::Register, &register([1, 3])), [1, 2, 0, 3]);
-        assert_eq!(counts(Object::Register, &register([1, 0])), [2, 2, 2, 3]);
+        assert_eq!(counts(ObjectKind::Register, &register([3, 3])), [0, 2, 0, 3]);
+        assert_eq!(counts(ObjectKind::Register, &register([1, 3])), [1, 2, 0, 3]);
+        assert_eq!(counts(ObjectKind::Register, &register([1, 0])), [2, 2, 2, 3]);
         let counter = |reads: [i64; 2]| [("add", 0), ("add", 0), ("add", 0), ("read", reads[0]), ("read", reads[1])];
-        assert_eq!(counts(Object::Counter, &counter([2, 3])), [1, 2, 0, 3]);
-        assert_eq!(counts(Object::Counter, &counter([1, 2])), [2, 2, 1, 3]);
+        assert_eq!(counts(ObjectKind::Counter, &counter([2, 3])), [1, 2, 0, 3]);
+        assert_eq!(counts(ObjectKind::Counter, &counter([1, 2])), [2, 2, 1, 3]);
     }
 
     /// Generates overlapping operations. Each read returns an arbitrary earlier state, and some writes time out.
@@ -232,22 +233,22 @@ mod tests {
         }
         let mut history = history(&events);
         // A counter starts at zero, not at nil.
-        let counts =
+        let counter_reads =
             history.events.iter_mut().filter(|event| write == "add" && &*event.f == "read" && event.kind == Kind::Ok);
-        counts.filter(|event| event.value.is_nil()).for_each(|event| event.value = Value::Int(0));
+        counter_reads.filter(|event| event.value.is_nil()).for_each(|event| event.value = Value::Int(0));
         history
     }
 
     #[test]
     fn the_strict_checker_rejects_every_history_with_a_stale_read() {
         let register = Linearizable::new(RegisterSpec::new(Value::Nil));
-        let checks: [(Object, &str, &dyn Checker); 2] =
-            [(Object::Register, "write", &register), (Object::Counter, "add", &Counter::default())];
+        let checks: [(ObjectKind, &str, &dyn Checker); 2] =
+            [(ObjectKind::Register, "write", &register), (ObjectKind::Counter, "add", &Counter::default())];
         for (object, write, checker) in checks {
             let mut stale_histories = 0;
             for seed in 0..500 {
                 let history = random_history(&mut ChaCha8Rng::seed_from_u64(seed), write);
-                let freshness = count(object, &history, Duration::ZERO);
+                let freshness = count_anomalies(object, &history, Duration::ZERO);
                 let is_stale = freshness.stale_reads.hits > 0;
                 assert!(!is_stale || checker.check(&history).is_invalid(), "{object:?}, seed {seed}");
                 assert!(is_stale || freshness.lost_writes.hits == 0, "{object:?}, seed {seed}");

@@ -24,8 +24,8 @@ use super::costs;
 use crate::plan::case::Case;
 use crate::plan::{BadConfig, Config, LinkLatency};
 use crate::registry::Registry;
-use crate::simulate::NoRun;
-use netsplit_campaign::jobs::{Halted, Jobs};
+use crate::simulate::SimulationError;
+use netsplit_campaign::jobs::{Jobs, JobsError};
 use profile::{Observation, Profile};
 
 /// Operations per second, unless a config file sets its own rate.
@@ -58,7 +58,7 @@ impl Settings {
 
 /// A system to compare.
 #[derive(Clone)]
-pub struct Subject {
+pub struct ComparedSystem {
     /// The heading of its column.
     pub label: String,
     /// The system to run.
@@ -81,7 +81,7 @@ enum Purpose {
 }
 
 /// One planned run.
-struct Run {
+struct PlannedRun {
     purpose: Purpose,
     /// The settings that `netsplit run` needs to repeat the run.
     config: Config,
@@ -92,18 +92,18 @@ struct Run {
 
 /// The planned runs of one system.
 pub struct Experiment {
-    subject: Subject,
-    runs: Vec<Run>,
+    subject: ComparedSystem,
+    runs: Vec<PlannedRun>,
 }
 
 impl Experiment {
     /// Plans all runs, so that invalid settings are reported before any run starts.
-    pub fn plan(subject: Subject, settings: &Settings) -> Result<Experiment, BadConfig> {
-        let Subject { system, registry, .. } = &subject;
+    pub fn plan(subject: ComparedSystem, settings: &Settings) -> Result<Experiment, BadConfig> {
+        let ComparedSystem { system, registry, .. } = &subject;
         let workloads = comparison::workloads(system, registry);
         let base = Config {
             system: system.name.to_owned(),
-            nodes: settings.nodes.unwrap_or_else(|| Config::usual_nodes(registry)),
+            nodes: settings.nodes.unwrap_or_else(|| Config::default_nodes(registry)),
             time_limit: settings.duration,
             rate: registry.cluster().and_then(|cluster| cluster.rate).unwrap_or(DEFAULT_RATE),
             latency: settings.latency,
@@ -117,24 +117,29 @@ impl Experiment {
             let has_main_workload = index == 0;
             let with_nemesis =
                 |nemesis: &str| Config { workload: workload.into(), nemesis: nemesis.into(), ..base.clone() };
-            let mut add = |purpose, config: &Config, case| {
-                runs.push(Run { purpose, config: config.clone(), case, has_main_workload });
+            let mut add_run = |purpose, config: &Config, case| {
+                runs.push(PlannedRun { purpose, config: config.clone(), case, has_main_workload });
             };
             let healthy = with_nemesis(NONE.name);
             if has_main_workload {
-                add(Purpose::Baseline, &healthy, Case::draw(0, &healthy, registry)?);
+                add_run(Purpose::Baseline, &healthy, Case::generate(0, &healthy, registry)?);
             }
             for config in settings.nemeses.iter().map(|nemesis| with_nemesis(nemesis)) {
                 for seed in 0..settings.seeds {
-                    add(Purpose::RandomFaults, &config, Case::draw(seed, &config, registry)?);
+                    add_run(Purpose::RandomFaults, &config, Case::generate(seed, &config, registry)?);
                 }
             }
             if let Some((config, case)) = long_partition::plan(&healthy, settings.fault_length(), registry)? {
-                add(Purpose::LongPartition, &config, case);
+                add_run(Purpose::LongPartition, &config, case);
             }
         }
         for case in costs::host_failures(&base, settings.fault_length(), registry)? {
-            runs.push(Run { purpose: Purpose::HostFailure, config: base.clone(), case, has_main_workload: false });
+            runs.push(PlannedRun {
+                purpose: Purpose::HostFailure,
+                config: base.clone(),
+                case,
+                has_main_workload: false,
+            });
         }
         Ok(Experiment { subject, runs })
     }
@@ -150,8 +155,8 @@ impl Experiment {
     }
 
     /// Executes the runs. The result does not depend on the number of jobs.
-    pub fn run(&self, jobs: &Jobs<'_>) -> Result<Profile, Halted<NoRun>> {
-        let observations = jobs.all(&self.runs, Observation::of)?;
+    pub fn run(&self, jobs: &Jobs<'_>) -> Result<Profile, JobsError<SimulationError>> {
+        let observations = jobs.try_map(&self.runs, Observation::measure)?;
         Ok(Profile::new(&self.subject, self.runs.iter().zip(observations)))
     }
 }

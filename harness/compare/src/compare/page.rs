@@ -4,10 +4,10 @@ use maud::{Markup, html};
 
 use super::profile::Profile;
 use super::{Settings, tables};
-use crate::comparison::describe::{ms, share};
-use crate::comparison::measure::Share;
+use crate::comparison::describe::{fraction, to_ms};
+use crate::comparison::measure::Ratio;
 use crate::comparison::summary::Entry;
-use crate::report::layout::{Page, coded};
+use crate::report::layout::{Page, render_inline_code};
 
 const STYLE: &str = concat!(include_str!("../comparison/summary.css"), include_str!("page.css"));
 
@@ -45,7 +45,7 @@ pub fn html(profiles: &[Profile], settings: &Settings, examples: &[Example], com
             pre.command tabindex="0" { (command) }
         }
         h2 #systems { "Systems" }
-        dl { @for profile in profiles { dt { (profile.label) } dd { (coded(profile.system.about)) } } }
+        dl { @for profile in profiles { dt { (profile.label) } dd { (render_inline_code(profile.system.about)) } } }
         h2 #method { "How each row is measured" }
         p {
             "Each run with random faults lasts " (settings.duration.as_secs_f64()) " simulated seconds. The partition that "
@@ -59,10 +59,11 @@ pub fn html(profiles: &[Profile], settings: &Settings, examples: &[Example], com
 }
 
 fn charts(profiles: &[Profile]) -> Markup {
-    let availability = |side: Share| Bar { length: share(side).unwrap_or(0.0), label: Entry::availability(side) };
-    let anomalies = |counted: Share| Bar { length: share(counted).unwrap_or(0.0), label: Entry::anomalies(counted) };
-    let slowest_ms = profiles.iter().filter_map(|profile| profile.baseline.latency(99)).map(ms).fold(1.0, f64::max);
-    let latency = |profile: &Profile, percent| match profile.baseline.latency(percent).map(ms) {
+    let availability = |side: Ratio| Bar { length: fraction(side).unwrap_or(0.0), label: Entry::availability(side) };
+    let anomalies = |counts: Ratio| Bar { length: fraction(counts).unwrap_or(0.0), label: Entry::anomalies(counts) };
+    let slowest_ms =
+        profiles.iter().filter_map(|profile| profile.baseline.latency_percentile(99)).map(to_ms).fold(1.0, f64::max);
+    let latency = |profile: &Profile, percent| match profile.baseline.latency_percentile(percent).map(to_ms) {
         Some(ms) => Bar { length: ms / slowest_ms, label: Entry::plain(format!("{ms:.0} ms")) },
         None => Bar { length: 0.0, label: Entry::not_measured() },
     };

@@ -6,31 +6,31 @@ use netsplit_checker::History;
 use netsplit_runtime::system::{Level, System};
 use serde::Serialize;
 
-use super::freshness::{self, Freshness, Object};
-use super::{Purpose, Run, Subject};
-use crate::again::Caller;
+use super::freshness::{self, Freshness, ObjectKind};
+use super::{ComparedSystem, PlannedRun, Purpose};
 use crate::comparison::aggregate::Aggregate;
 use crate::comparison::long_partition::{self, Availability};
-use crate::comparison::measure::{Measure, Share, service, with_writes_for_creations};
+use crate::comparison::measure::{Measurement, Ratio, service_stats, with_writes_for_creations};
 use crate::costs::{self, Downtime};
 use crate::judge::Overall;
 use crate::judge::signature::Signature;
 use crate::pipeline::Trial;
-use crate::plan::schedule::{self, ByHand};
-use crate::simulate::{self, NoRun};
+use crate::plan::schedule::{self, ScheduleFile};
+use crate::rerun_command::Launcher;
+use crate::simulate::{self, SimulationError};
 
 /// The measurements of one run. The recording is dropped, because it is large.
 pub(super) enum Observation {
-    Checked(Box<Checked>),
+    Checked(Box<CheckedRun>),
     Downtime(Option<Downtime>),
 }
 
 /// The measurements of a run whose history was checked.
-pub(super) struct Checked {
+pub(super) struct CheckedRun {
     verdict: Overall,
     /// The reason why the run was inconclusive.
     inconclusive_reason: Option<String>,
-    measure: Measure,
+    measure: Measurement,
     freshness: Freshness,
     /// The operations on a key that had a stale read, and the model that rejects them.
     stale_history: Option<(History, &'static str)>,
@@ -38,33 +38,34 @@ pub(super) struct Checked {
 }
 
 impl Observation {
-    pub(super) fn of(run: &Run) -> Result<Observation, NoRun> {
+    pub(super) fn measure(run: &PlannedRun) -> Result<Observation, SimulationError> {
         let case = &run.case;
         if run.purpose == Purpose::HostFailure {
             return Ok(Observation::Downtime(costs::downtime(case, &simulate::run(case)?.history)));
         }
-        let trial = Trial::of(case.clone())?;
+        let trial = Trial::run(case.clone())?;
         let history = &trial.recording.history;
         let (mut freshness, mut stale_history) = (Freshness::default(), None);
-        if let Some(object) = Object::of_workload(case.workload.name).filter(|_| trial.results.is_judged()) {
+        if let Some(object) = ObjectKind::from_workload(case.workload.name).filter(|_| trial.results.was_checked()) {
             let mut history = with_writes_for_creations(history);
-            freshness = freshness::count(object, &history, Duration::from_millis(case.settled_ms()));
+            freshness = freshness::count_anomalies(object, &history, Duration::from_millis(case.settled_ms()));
             stale_history = freshness.stale_key.as_ref().map(|key| {
                 history.events.retain(|event| event.key == *key);
                 (history, object.strict_model())
             });
         }
         // If the test setup is wrong, for example because no write was ever read back, the history proves nothing.
-        let mut measure = if trial.results.is_judged() { Measure::of(&trial) } else { Measure::default() };
+        let mut measure =
+            if trial.results.was_checked() { Measurement::from_trial(&trial) } else { Measurement::default() };
         if run.purpose == Purpose::Baseline {
             // The first requests wait for a leader election or for new connections, which would dominate the p99.
-            let warm = Duration::from_millis(case.start_ms) + run.config.time_limit / 5;
+            let warmup_end = Duration::from_millis(case.start_ms) + run.config.time_limit / 5;
             let mut operations = history.operations().unwrap_or_default();
-            operations.retain(|operation| operation.invocation.time >= warm);
-            measure.service = service(case, &operations);
+            operations.retain(|operation| operation.invocation.time >= warmup_end);
+            measure.service = service_stats(case, &operations);
         }
         let measures_availability = run.purpose == Purpose::LongPartition && run.has_main_workload;
-        Ok(Observation::Checked(Box::new(Checked {
+        Ok(Observation::Checked(Box::new(CheckedRun {
             verdict: trial.results.overall,
             inconclusive_reason: trial.results.vacuous.clone(),
             measure,
@@ -132,7 +133,7 @@ pub enum Source {
     /// The arguments of `netsplit run`, its seed, and its schedule file if the faults were not random.
     Run {
         /// The program that knows the system.
-        caller: Caller,
+        caller: Launcher,
         /// The arguments, without the seed.
         arguments: String,
         /// The seed of the run.
@@ -150,14 +151,14 @@ pub enum Source {
 }
 
 impl Source {
-    fn of_run(run: &Run) -> Source {
-        let Run { config, case, .. } = run;
+    fn from_run(run: &PlannedRun) -> Source {
+        let PlannedRun { config, case, .. } = run;
         let schedule = (run.purpose == Purpose::LongPartition)
-            .then(|| schedule::write(&ByHand { schedule: case.schedule.clone(), ..ByHand::default() }));
+            .then(|| schedule::write(&ScheduleFile { schedule: case.schedule.clone(), ..ScheduleFile::default() }));
         let nemesis = if schedule.is_some() { String::new() } else { format!(" --nemesis {}", config.nemesis) };
         let (system, flags) = (case.system_flags(case.system.name), config.flags(&case.registry));
         let arguments = format!("{system} --workload {}{nemesis}{flags}", config.workload);
-        Source::Run { caller: Caller::of(case.system.name), arguments, seed: case.seed, schedule }
+        Source::Run { caller: Launcher::for_system(case.system.name), arguments, seed: case.seed, schedule }
     }
 }
 
@@ -171,12 +172,12 @@ pub struct Profile {
     /// The number of nodes.
     pub nodes: usize,
     /// The valid runs among those that were checked.
-    pub(crate) valid_runs: Share,
+    pub(crate) valid_runs: Ratio,
     /// The runs that were invalid or failed to recover.
     pub(crate) failed_runs: u64,
     pub(crate) inconclusive_reason: Option<String>,
-    pub(crate) lost_writes: Share,
-    pub(crate) stale_reads: Share,
+    pub(crate) lost_writes: Ratio,
+    pub(crate) stale_reads: Ratio,
     /// The availability during the long partition.
     pub availability: Availability,
     pub(crate) downtime: Option<Downtime>,
@@ -193,16 +194,19 @@ pub struct Profile {
 }
 
 impl Profile {
-    pub(super) fn new<'a>(subject: &Subject, runs: impl Iterator<Item = (&'a Run, Observation)>) -> Profile {
+    pub(super) fn new<'a>(
+        subject: &ComparedSystem,
+        runs: impl Iterator<Item = (&'a PlannedRun, Observation)>,
+    ) -> Profile {
         let mut profile = Profile {
             label: subject.label.clone(),
             system: subject.system,
             nodes: 0,
-            valid_runs: Share::default(),
+            valid_runs: Ratio::default(),
             failed_runs: 0,
             inconclusive_reason: None,
-            lost_writes: Share::default(),
-            stale_reads: Share::default(),
+            lost_writes: Ratio::default(),
+            stale_reads: Ratio::default(),
             availability: Availability::default(),
             downtime: None,
             baseline: Aggregate::default(),
@@ -219,7 +223,8 @@ impl Profile {
             }
         }
         // The worst case is unknown unless the failure of every host was measured.
-        profile.downtime = downtimes.into_iter().collect::<Option<Vec<_>>>().and_then(|all| all.into_iter().max());
+        profile.downtime =
+            downtimes.into_iter().collect::<Option<Vec<_>>>().and_then(|measured| measured.into_iter().max());
         // A set shows every write. A register shows only the latest, so it is the fallback for systems without a set.
         if profile.checked.lost.all > 0 {
             profile.lost_writes = profile.checked.lost;
@@ -227,13 +232,13 @@ impl Profile {
         profile
     }
 
-    fn add(&mut self, run: &Run, checked: Checked) {
-        let Checked { verdict, inconclusive_reason, measure, freshness, stale_history, availability } = checked;
+    fn add(&mut self, run: &PlannedRun, checked: CheckedRun) {
+        let CheckedRun { verdict, inconclusive_reason, measure, freshness, stale_history, availability } = checked;
         self.nodes = run.config.nodes;
-        self.valid_runs.count(verdict == Overall::Valid);
+        self.valid_runs.record(verdict == Overall::Valid);
         self.failed_runs += u64::from(matches!(verdict, Overall::Invalid | Overall::Liveness));
         self.inconclusive_reason = self.inconclusive_reason.take().or(inconclusive_reason);
-        let level = Some(run.case.promised().level);
+        let level = Some(run.case.applicable_claim().level);
         match verdict {
             Overall::Valid => self.weakest_passed = self.weakest_passed.max(level),
             Overall::Invalid => self.weakest_violated = self.weakest_violated.max(level),
@@ -249,14 +254,19 @@ impl Profile {
         self.checked.add(run.case.workload.name, run.case.seed, measure);
     }
 
-    fn add_anomalies(&mut self, run: &Run, signatures: &[Signature], allowed_stale: Option<(History, &'static str)>) {
+    fn add_anomalies(
+        &mut self,
+        run: &PlannedRun,
+        signatures: &[Signature],
+        allowed_stale: Option<(History, &'static str)>,
+    ) {
         let nemesis = (run.purpose != Purpose::LongPartition).then(|| run.config.nemesis.clone());
-        let status = if run.case.is_beyond() { Status::UntoleratedFault } else { Status::Violation };
-        let found = signatures.iter().map(|signature| (signature.anomaly.clone(), status, Source::of_run(run)));
+        let status = if run.case.has_unclaimed_faults() { Status::UntoleratedFault } else { Status::Violation };
+        let violations = signatures.iter().map(|signature| (signature.anomaly.clone(), status, Source::from_run(run)));
         let allowed = allowed_stale
             .map(|(history, model)| ("stale-read".to_owned(), Status::Allowed, Source::History { history, model }));
-        for (name, status, source) in found.chain(allowed) {
-            if !self.anomalies.iter().any(|known| known.name == name && known.status == status) {
+        for (name, status, source) in violations.chain(allowed) {
+            if !self.anomalies.iter().any(|existing| existing.name == name && existing.status == status) {
                 self.anomalies.push(Anomaly { name, nemesis: nemesis.clone(), status, source });
             }
         }
@@ -267,7 +277,7 @@ impl Profile {
         if self.lost_writes.hits > 0 {
             return Consistency::None;
         }
-        let of_registers = match self.checked.rungs.height() {
+        let register_level = match self.checked.rungs.strongest_rank() {
             Some(4) => Some(Level::Linearizable),
             Some(3) => Some(Level::Sequential),
             Some(2) => Some(Level::Causal),
@@ -280,7 +290,7 @@ impl Profile {
             (_, Some(violated)) => {
                 let (converged, _) = self.checked.converged;
                 let eventual = (self.stale_reads.all > 0 && converged.hits == converged.all).then_some(Level::Eventual);
-                of_registers.or(eventual).filter(|weaker| *weaker > violated)
+                register_level.or(eventual).filter(|weaker| *weaker > violated)
             }
         };
         confirmed.map_or(Consistency::None, Consistency::Held)

@@ -5,7 +5,7 @@ use netsplit_runtime::system::Level;
 use super::Settings;
 use super::profile::{Anomaly, Consistency, Profile, Status};
 use crate::comparison::choice::ASSUMPTIONS;
-use crate::comparison::describe::{ms, number, share};
+use crate::comparison::describe::{format_number, fraction, to_ms};
 use crate::comparison::long_partition;
 use crate::comparison::summary::{Entry, Metric, Summary};
 use crate::costs;
@@ -58,7 +58,9 @@ const METRICS: [Metric<Profile>; 8] = [
     Metric {
         name: "Latency p50 / p99",
         method: ASSUMPTIONS,
-        entry: |profile| Entry::latency(profile.baseline.latency(50), profile.baseline.latency(99)),
+        entry: |profile| {
+            Entry::latency(profile.baseline.latency_percentile(50), profile.baseline.latency_percentile(99))
+        },
     },
 ];
 
@@ -127,13 +129,13 @@ const FIELDS: [Field; 15] = [
     ("writes_lost", |profile| if_measured(profile.lost_writes.hits, profile.lost_writes.all)),
     ("reads", |profile| if_measured(profile.stale_reads.all, profile.stale_reads.all)),
     ("reads_stale", |profile| if_measured(profile.stale_reads.hits, profile.stale_reads.all)),
-    ("available_majority", |profile| number(share(profile.availability.majority))),
-    ("available_minority", |profile| number(share(profile.availability.minority))),
+    ("available_majority", |profile| format_number(fraction(profile.availability.majority))),
+    ("available_minority", |profile| format_number(fraction(profile.availability.minority))),
     ("downtime_ms", |profile| {
         profile.downtime.map(|downtime| downtime.gap.as_millis().to_string()).unwrap_or_default()
     }),
-    ("p50_ms", |profile| number(profile.baseline.latency(50).map(ms))),
-    ("p99_ms", |profile| number(profile.baseline.latency(99).map(ms))),
+    ("p50_ms", |profile| format_number(profile.baseline.latency_percentile(50).map(to_ms))),
+    ("p99_ms", |profile| format_number(profile.baseline.latency_percentile(99).map(to_ms))),
 ];
 
 /// Formats a count, or returns an empty cell if nothing was counted.

@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use netsplit_runtime::system::Level;
 
-use super::counterexamples::{self, FOLDER};
-use super::measure::{Measure, Service, Share};
-use super::rungs::Rungs;
+use super::counterexamples::{self, GALLERY_DIR};
+use super::measure::{Measurement, Ratio, ServiceStats};
+use super::rungs::ModelResults;
 use crate::judge::signature::Signature;
 
 /// One system under one nemesis.
@@ -21,7 +21,7 @@ pub struct Aggregate {
     /// The workloads that were run.
     pub workloads: Vec<String>,
     /// Runs that contradict the claim.
-    pub broken: Share,
+    pub broken: Ratio,
     /// The first finding: its workload, seed and signature.
     pub first: Option<(String, u64, Signature)>,
     /// Runs of that workload that show the same.
@@ -29,15 +29,15 @@ pub struct Aggregate {
     /// Runs in which a checker could not decide.
     pub unknown: u64,
     /// Runs whose pass means nothing.
-    pub vacuous: Share,
+    pub vacuous: Ratio,
     /// The models that held.
-    pub rungs: Rungs,
+    pub rungs: ModelResults,
     /// Lost, of the acknowledged writes.
-    pub lost: Share,
+    pub lost: Ratio,
     /// What clients met; the latencies in ascending order.
-    pub service: Service,
+    pub service: ServiceStats,
     /// Runs that converged, and the longest that it took.
-    pub converged: (Share, Duration),
+    pub converged: (Ratio, Duration),
 }
 
 impl Aggregate {
@@ -47,43 +47,44 @@ impl Aggregate {
     }
 
     /// Takes a run in. The workload that comes first stands for what clients meet.
-    pub fn add(&mut self, workload: &str, seed: u64, measure: Measure) {
-        if !self.workloads.iter().any(|known| known == workload) {
+    pub fn add(&mut self, workload: &str, seed: u64, measure: Measurement) {
+        if !self.workloads.iter().any(|existing| existing == workload) {
             self.workloads.push(workload.to_owned());
         }
         self.claim = measure.claim;
-        self.broken.count(!measure.signatures.is_empty());
+        self.broken.record(!measure.signatures.is_empty());
         if let (None, Some(signature)) = (&self.first, measure.signatures.first()) {
             self.first = Some((workload.to_owned(), seed, signature.clone()));
         }
-        let is_alike =
-            |(of, _, signature): &(String, u64, Signature)| of == workload && measure.signatures.contains(signature);
-        self.alike += u64::from(self.first.as_ref().is_some_and(is_alike));
+        let matches_first_finding = |(first_workload, _, signature): &(String, u64, Signature)| {
+            first_workload == workload && measure.signatures.contains(signature)
+        };
+        self.alike += u64::from(self.first.as_ref().is_some_and(matches_first_finding));
         self.unknown += u64::from(measure.is_unknown);
-        self.vacuous.count(measure.is_vacuous);
+        self.vacuous.record(measure.is_vacuous);
         self.rungs.add(&measure.rungs);
         self.lost.add(measure.lost);
         let (share, longest) = &mut self.converged;
-        share.count(measure.converged.is_some());
+        share.record(measure.converged.is_some());
         *longest = (*longest).max(measure.converged.unwrap_or_default());
         if self.workloads[0] == workload {
-            self.serve(measure.service);
+            self.merge_service(measure.service);
         }
     }
 
     /// Whether it contradicts what is claimed under these faults; what is not claimed is not broken.
-    pub fn is_broken(&self) -> bool {
+    pub fn violates_claim(&self) -> bool {
         self.claim.is_some() && self.broken.hits > 0
     }
 
     /// Where the smallest run is that shows what was found first, beside the page; `None` if nothing is claimed here.
-    pub fn counterexample(&self) -> Option<String> {
+    pub fn counterexample_dir(&self) -> Option<String> {
         self.claim?;
         let (_, _, signature) = self.first.as_ref()?;
-        Some(format!("{FOLDER}/{}", counterexamples::name(&signature.system, &signature.anomaly)))
+        Some(format!("{GALLERY_DIR}/{}", counterexamples::dir_name(&signature.system, &signature.anomaly)))
     }
 
-    fn serve(&mut self, other: Service) {
+    fn merge_service(&mut self, other: ServiceStats) {
         let service = &mut self.service;
         service.answered.add(other.answered);
         service.majority.add(other.majority);
@@ -94,7 +95,7 @@ impl Aggregate {
     }
 
     /// The latency that `percent` of the answers did not exceed (nearest rank).
-    pub fn latency(&self, percent: usize) -> Option<Duration> {
+    pub fn latency_percentile(&self, percent: usize) -> Option<Duration> {
         let rank = (self.service.latencies.len() * percent).div_ceil(100);
         self.service.latencies.get(rank.checked_sub(1)?).copied()
     }

@@ -6,8 +6,10 @@ use netsplit_runtime::system::{MINIMUM, Offer, System};
 
 use super::aggregate::Aggregate;
 use super::long_partition::{self, Availability};
-use super::measure::Share;
+use super::measure::Ratio;
 use super::summary::{Entry, Metric, Summary};
+#[doc(hidden)]
+pub use crate::compat::in_comparison_choice::*;
 use crate::costs::{self, Costs};
 use crate::registry::Registry;
 use netsplit_report::table::Table;
@@ -60,51 +62,51 @@ const DESIGNS: [Design; 6] = [
     },
 ];
 
-const METRICS: [Metric<Measured>; 14] = [
-    Metric { name: "Unique aliases", method: "", entry: Measured::unique_aliases },
+const METRICS: [Metric<SystemResults>; 14] = [
+    Metric { name: "Unique aliases", method: "", entry: SystemResults::unique_aliases },
     Metric { name: "Compare-and-set", method: "", entry: |measured| measured.supports(Offer::CompareAndSet) },
     Metric { name: "Deleting links", method: "", entry: |measured| measured.supports(Offer::Delete) },
     Metric { name: "Click counters", method: "", entry: |measured| measured.supports(Offer::Count) },
     Metric {
         name: "Stale reads",
         method: "Whether any run was not linearizable. Random partitions last up to 5 seconds.",
-        entry: Measured::stale_reads,
+        entry: SystemResults::stale_reads,
     },
     Metric {
         name: "Lost writes",
         method: "Acknowledged writes that were missing at the end of a run. The total covers partitions, slow and lossy \
                  links, clock skew, pauses, crashes, power loss, and any other fault that the system claims to tolerate.",
-        entry: Measured::lost_writes,
+        entry: SystemResults::lost_writes,
     },
     Metric {
         name: "Lost writes after disk loss",
         method: "The same count in runs that replace hosts with empty ones (the amnesia nemesis).",
-        entry: |measured| Entry::anomalies(measured.under("amnesia").map(|row| row.lost).unwrap_or_default()),
+        entry: |measured| Entry::anomalies(measured.aggregate_for("amnesia").map(|row| row.lost).unwrap_or_default()),
     },
     Metric {
         name: "Majority-side availability",
         method: long_partition::METHOD,
-        entry: |measured| Entry::availability(measured.partitioned.majority),
+        entry: |measured| Entry::availability(measured.partition_availability.majority),
     },
     Metric {
         name: "Minority-side availability",
         method: "The share of successful requests on the other side of the same partition.",
-        entry: |measured| Entry::availability(measured.partitioned.minority),
+        entry: |measured| Entry::availability(measured.partition_availability.minority),
     },
     Metric {
-        name: costs::HEADS[1],
+        name: costs::HEADINGS[1],
         method: costs::DOWNTIME_METHOD,
         entry: |measured| Entry::downtime(measured.costs.downtime),
     },
-    Metric { name: "Latency p50 / p99", method: ASSUMPTIONS, entry: Measured::latency },
+    Metric { name: "Latency p50 / p99", method: ASSUMPTIONS, entry: SystemResults::latency },
     Metric {
-        name: costs::HEADS[2],
+        name: costs::HEADINGS[2],
         method: "The median latency of writes when every message takes 40 ms, including messages to and from clients.",
         entry: |measured| {
             measured.costs.wan_write_ms.map_or_else(Entry::not_measured, |ms| Entry::plain(format!("{ms} ms")))
         },
     },
-    Metric { name: costs::HEADS[0], method: "", entry: Measured::hosts },
+    Metric { name: costs::HEADINGS[0], method: "", entry: SystemResults::hosts },
     Metric { name: "Choose it if", method: "", entry: |measured| Entry::plain(measured.choose_if) },
 ];
 
@@ -123,16 +125,16 @@ pub(super) fn note(aggregates: &[Aggregate]) -> String {
 }
 
 /// Everything that the table shows about one system.
-struct Measured {
+struct SystemResults {
     system: &'static System,
     unimplemented: &'static [Offer],
     choose_if: &'static str,
-    partitioned: Availability,
+    partition_availability: Availability,
     costs: Costs,
     rows: Vec<Aggregate>,
 }
 
-impl Measured {
+impl SystemResults {
     fn supports(&self, offer: Offer) -> Entry {
         match (self.system.offers.contains(&offer), self.unimplemented.contains(&offer)) {
             (true, _) => Entry::plain("yes"),
@@ -146,7 +148,7 @@ impl Measured {
         if self.system.offers.contains(&Offer::Siblings) { Entry::new("no", true) } else { self.supports(Offer::Claim) }
     }
 
-    fn under(&self, nemesis: &str) -> Option<&Aggregate> {
+    fn aggregate_for(&self, nemesis: &str) -> Option<&Aggregate> {
         self.rows.iter().find(|row| row.nemesis == nemesis)
     }
 
@@ -156,23 +158,23 @@ impl Measured {
     }
 
     fn stale_reads(&self) -> Entry {
-        let is_stale = |row: &Aggregate| row.rungs.height().is_some_and(|height| height < 4);
-        match (self.under("none").is_some_and(is_stale), self.expected_faults().any(is_stale)) {
+        let is_stale = |row: &Aggregate| row.rungs.strongest_rank().is_some_and(|height| height < 4);
+        match (self.aggregate_for("none").is_some_and(is_stale), self.expected_faults().any(is_stale)) {
             (true, _) => Entry::new("even without faults", true),
             (false, true) => Entry::new("under faults", true),
-            (false, false) if self.rows.iter().all(|row| row.rungs.height().is_none()) => Entry::not_measured(),
+            (false, false) if self.rows.iter().all(|row| row.rungs.strongest_rank().is_none()) => Entry::not_measured(),
             (false, false) => Entry::plain("none"),
         }
     }
 
     fn lost_writes(&self) -> Entry {
-        let mut lost = Share::default();
+        let mut lost = Ratio::default();
         self.expected_faults().for_each(|row| lost.add(row.lost));
         Entry::anomalies(lost)
     }
 
     fn latency(&self) -> Entry {
-        let percentile = |percent| self.under("none")?.latency(percent);
+        let percentile = |percent| self.aggregate_for("none")?.latency_percentile(percent);
         Entry::latency(percentile(50), percentile(99))
     }
 
@@ -186,11 +188,11 @@ impl Measured {
 }
 
 /// Formats a number with commas between thousands.
-pub fn grouped(number: u64) -> String {
+pub fn format_thousands(number: u64) -> String {
     let digits = number.to_string();
     let mut text = String::new();
-    for (at, digit) in digits.char_indices() {
-        if at > 0 && (digits.len() - at).is_multiple_of(3) {
+    for (index, digit) in digits.char_indices() {
+        if index > 0 && (digits.len() - index).is_multiple_of(3) {
             text.push(',');
         }
         text.push(digit);
@@ -209,16 +211,24 @@ pub(super) fn summary(aggregates: &[Aggregate], registry: &Registry) -> Summary 
         let rows: Vec<Aggregate> = aggregates.iter().filter(|row| row.system == name).cloned().collect();
         let system = registry.system(name).ok().filter(|_| !rows.is_empty())?;
         let partitioned = long_partition::measure(name, registry).unwrap_or_default();
-        Some(Measured { system, unimplemented, choose_if, partitioned, costs: Costs::measure(name, registry), rows })
+        Some(SystemResults {
+            system,
+            unimplemented,
+            choose_if,
+            partition_availability: partitioned,
+            costs: Costs::measure(name, registry),
+            rows,
+        })
     };
     let designs = DESIGNS.iter().filter_map(|Design { name, system, choose_if, unimplemented }| {
         Some((format!("{name} ({system})"), measure(system, *choose_if, *unimplemented)?))
     });
     let builtin = Registry::builtin();
     let compared: BTreeSet<&str> = aggregates.iter().map(|row| row.system.as_str()).collect();
-    let own = compared.into_iter().filter(|system| builtin.system(system).is_err());
-    let own = own.filter_map(|system| Some((system.to_owned(), measure(system, Entry::NOT_MEASURED, &[])?)));
-    let measured: Vec<(String, Measured)> = designs.chain(own).collect();
+    let custom_systems = compared.into_iter().filter(|system| builtin.system(system).is_err());
+    let custom_systems =
+        custom_systems.filter_map(|system| Some((system.to_owned(), measure(system, Entry::NOT_MEASURED, &[])?)));
+    let measured: Vec<(String, SystemResults)> = designs.chain(custom_systems).collect();
     Summary::new(&METRICS, measured.iter().map(|(name, measured)| (name.clone(), measured)))
 }
 
@@ -232,8 +242,8 @@ mod tests {
         let mut aggregates: Vec<Aggregate> =
             DESIGNS.iter().map(|design| Aggregate::new(design.system, "partition")).collect();
         aggregates[1].claim = Some((netsplit_runtime::system::Level::Linearizable, true));
-        aggregates[1].lost = Share { hits: 2, all: 7295 };
-        aggregates[5].lost = Share { hits: 7, all: 10 };
+        aggregates[1].lost = Ratio { hits: 2, all: 7295 };
+        aggregates[5].lost = Ratio { hits: 7, all: 10 };
         let table = table(&aggregates, &registry);
         assert_eq!(table.rows.len(), DESIGNS.len());
         let lost: Vec<&str> = table.rows().map(|row| row.text("Lost writes")).collect();
@@ -243,9 +253,9 @@ mod tests {
             "writes lost in a partition count even if the system guarantees nothing there"
         );
         aggregates.push(Aggregate::new("mine", "partition"));
-        let mine = System { name: "mine", ..netsplit_systems::shortener::redis::REDIS };
-        let own = super::table(&aggregates, &registry.with_system(Box::leak(Box::new(mine))));
-        assert_eq!(own.rows.last().map(|row| row[0].as_str()), Some("mine"), "a user's own system has a row");
-        assert_eq!([0, 999, 1000, 1_234_567].map(grouped), ["0", "999", "1,000", "1,234,567"]);
+        let custom_system = System { name: "mine", ..netsplit_systems::shortener::redis::REDIS };
+        let custom_table = super::table(&aggregates, &registry.with_system(Box::leak(Box::new(custom_system))));
+        assert_eq!(custom_table.rows.last().map(|row| row[0].as_str()), Some("mine"), "a user's own system has a row");
+        assert_eq!([0, 999, 1000, 1_234_567].map(format_thousands), ["0", "999", "1,000", "1,234,567"]);
     }
 }

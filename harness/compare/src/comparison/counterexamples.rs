@@ -1,7 +1,9 @@
 //! The gallery: for each system and each anomaly of it, one small run that shows it.
 
 use super::aggregate::Aggregate;
-use super::{NotRun, Scope};
+use super::{Scope, SweepError};
+#[doc(hidden)]
+pub use crate::compat::in_comparison_counterexamples::*;
 use crate::judge::signature::Signature;
 use crate::planted_bugs::bugs::{BUGS, Bug};
 use crate::registry::Registry;
@@ -12,7 +14,7 @@ use netsplit_campaign::counterexamples;
 use netsplit_report::table::{Row, Table};
 
 /// The folder of the gallery, beside the page.
-pub const FOLDER: &str = "gallery";
+pub const GALLERY_DIR: &str = "gallery";
 
 /// Its name in version 0.1.0.
 #[deprecated(since = "0.2.0", note = "it is `Counterexample` now")]
@@ -34,19 +36,19 @@ pub struct Counterexample {
 }
 
 /// The name of the folder in which an anomaly of a system is shown: the same whatever run was found.
-pub fn name(system: &str, anomaly: &str) -> String {
-    let plain = |c: char| if c.is_ascii_alphanumeric() { c } else { '-' };
-    format!("{system}-{anomaly}").chars().map(plain).collect()
+pub fn dir_name(system: &str, anomaly: &str) -> String {
+    let sanitize = |c: char| if c.is_ascii_alphanumeric() { c } else { '-' };
+    format!("{system}-{anomaly}").chars().map(sanitize).collect()
 }
 
 /// A counterexample for each system and anomaly that an aggregate found first although something is claimed there. What a system shows
 /// under faults with which it does not promise to live says little of it.
-pub fn of(aggregates: &[Aggregate], seeds: u64) -> Vec<Counterexample> {
+pub fn from_aggregates(aggregates: &[Aggregate], seeds: u64) -> Vec<Counterexample> {
     let mut counterexamples: Vec<Counterexample> = Vec::new();
     for aggregate in aggregates.iter().filter(|aggregate| aggregate.claim.is_some()) {
         let Some((workload, seed, signature)) = &aggregate.first else { continue };
-        let is_same = |known: &Counterexample| {
-            known.signature.system == signature.system && known.signature.anomaly == signature.anomaly
+        let is_same = |existing: &Counterexample| {
+            existing.signature.system == signature.system && existing.signature.anomaly == signature.anomaly
         };
         if !counterexamples.iter().any(is_same) {
             counterexamples.push(Counterexample {
@@ -63,53 +65,60 @@ pub fn of(aggregates: &[Aggregate], seeds: u64) -> Vec<Counterexample> {
 
 /// The planted bugs of these systems, and of their kind, that no counterexample shows yet: they need workloads that the comparison
 /// does not run.
-pub fn planted(scope: &Scope, counterexamples: &[Counterexample]) -> Vec<Bug> {
-    let is_shown = |bug: &Bug| {
-        counterexamples.iter().any(|known| known.signature.system == bug.system && bug.shows(&known.signature))
+pub fn uncovered_bugs(scope: &Scope, counterexamples: &[Counterexample]) -> Vec<Bug> {
+    let has_counterexample = |bug: &Bug| {
+        counterexamples
+            .iter()
+            .any(|existing| existing.signature.system == bug.system && bug.is_detected_by(&existing.signature))
     };
     let is_listed = |name| scope.registry.systems().iter().any(|system| system.name == name);
     // one that no list shows is shown beside the right system
-    let is_here = |bug: &&Bug| {
-        let beside = if is_listed(bug.system) { bug.system } else { bug.twin };
-        scope.systems.iter().any(|system| system.name == beside)
+    let is_in_scope = |bug: &&Bug| {
+        let listed_system = if is_listed(bug.system) { bug.system } else { bug.twin };
+        scope.systems.iter().any(|system| system.name == listed_system)
     };
-    BUGS.iter().filter(is_here).filter(|bug| !is_shown(bug)).copied().collect()
+    BUGS.iter().filter(is_in_scope).filter(|bug| !has_counterexample(bug)).copied().collect()
 }
 
 /// The counterexample of a planted bug from what its runs show, in the order of their seeds; `None` if none shows it.
-pub fn of_bug(bug: &Bug, runs: &[Vec<Signature>]) -> Option<Counterexample> {
-    let (seed, signature) = (0..).zip(runs).find_map(|(seed, run)| Some((seed, bug.shows_in(run)?)))?;
-    let alike = runs.iter().filter(|run| run.contains(&signature)).count() as u64;
+pub fn from_bug_runs(bug: &Bug, runs: &[Vec<Signature>]) -> Option<Counterexample> {
+    let (seed, signature) = (0..).zip(runs).find_map(|(seed, run)| Some((seed, bug.find_detection(run)?)))?;
+    let matching_runs = runs.iter().filter(|run| run.contains(&signature)).count() as u64;
     Some(Counterexample {
         workload: bug.workload.to_owned(),
         nemesis: bug.nemesis.to_owned(),
         seed,
-        frequency: Frequency { alike, runs: runs.len() as u64 },
+        frequency: Frequency { alike: matching_runs, runs: runs.len() as u64 },
         signature,
     })
 }
 
 impl Counterexample {
     /// The name of its folder.
-    pub fn name(&self) -> String {
-        name(&self.signature.system, &self.signature.anomaly)
+    pub fn dir_name(&self) -> String {
+        dir_name(&self.signature.system, &self.signature.anomaly)
     }
 
     /// The command that makes the runs among which it was found.
     pub fn command(&self, scope: &Scope) -> String {
         let cell = Cell::new(&self.signature.system, &self.workload, &self.nemesis);
-        scope.draw(&cell, 0).command_for(&format!("0..{}", self.frequency.runs))
+        scope.run_params(&cell, 0).command_for(&format!("0..{}", self.frequency.runs))
     }
 
-    /// The smallest run that `most` candidates lead to.
-    pub fn smallest(&self, scope: &Scope, most: usize, stop: &(dyn Fn() -> bool + Sync)) -> Result<Shrunk, NotRun> {
+    /// The smallest run that `max_candidates` candidates lead to.
+    pub fn shrink(
+        &self,
+        scope: &Scope,
+        max_candidates: usize,
+        should_stop: &(dyn Fn() -> bool + Sync),
+    ) -> Result<Shrunk, SweepError> {
         let cell = Cell::new(&self.signature.system, &self.workload, &self.nemesis);
-        let trial = scope.draw(&cell, self.seed).trial(&scope.registry)?;
-        Ok(counterexamples::smallest(trial, &self.signature, most, stop)?)
+        let trial = scope.run_params(&cell, self.seed).run(&scope.registry)?;
+        Ok(counterexamples::shrink_bounded(trial, &self.signature, max_candidates, should_stop)?)
     }
 }
 
-const HEAD: [&str; 12] = [
+const COLUMNS: [&str; 12] = [
     "exhibit",
     "system",
     "checker",
@@ -125,21 +134,23 @@ const HEAD: [&str; 12] = [
 ];
 
 /// The gallery's own table, for other programs.
-pub fn programs(counterexamples: &[(Counterexample, Size)]) -> Table {
-    let mut table = Table::new(&HEAD);
+pub fn data_table(counterexamples: &[(Counterexample, Size)]) -> Table {
+    let mut table = Table::new(&COLUMNS);
     for (counterexample, size) in counterexamples {
         let Counterexample { signature, workload, nemesis, seed, frequency } = counterexample;
-        let numbers =
+        let numeric_cells =
             [*seed, frequency.alike, frequency.runs, size.faults as u64, size.operations as u64, size.nodes as u64];
-        let words =
-            [&counterexample.name(), &signature.system, &signature.checker, &signature.anomaly, workload, nemesis];
-        table.rows.push(words.into_iter().cloned().chain(numbers.map(|number| number.to_string())).collect());
+        let text_cells =
+            [&counterexample.dir_name(), &signature.system, &signature.checker, &signature.anomaly, workload, nemesis];
+        table
+            .rows
+            .push(text_cells.into_iter().cloned().chain(numeric_cells.map(|number| number.to_string())).collect());
     }
     table
 }
 
 /// Whether the system of this row promises anything under the faults of its nemesis; an untrusted row is taken at its word.
-fn is_promised(row: &Row<'_>, registry: &Registry) -> bool {
+fn has_guarantee(row: &Row<'_>, registry: &Registry) -> bool {
     let (Ok(system), Ok(nemeses)) = (registry.system(row.text("system")), registry.nemeses_named(row.text("nemesis")))
     else {
         return true;
@@ -149,17 +160,19 @@ fn is_promised(row: &Row<'_>, registry: &Registry) -> bool {
 }
 
 /// The same for people, from the table for programs.
-pub fn markdown(programs: &Table, registry: &Registry) -> String {
+pub fn markdown(data: &Table, registry: &Registry) -> String {
     let mut table = Table::new(&["Anomaly", "System", "Workload, checker", "Faults", "Shrunk to", "Frequency"]);
-    for row in programs.rows() {
+    for row in data.rows() {
         let text = |column| row.text(column);
-        let counted = |column, one| format!("{} {one}{}", text(column), if text(column) == "1" { "" } else { "s" });
+        let format_count =
+            |column, noun| format!("{} {noun}{}", text(column), if text(column) == "1" { "" } else { "s" });
         table.rows.push(vec![
             format!("[{}]({}/report.md)", crate::report::escaped_for_markdown(text("anomaly")), text("exhibit")),
             text("system").to_owned(),
             format!("{}, {}", text("workload"), text("checker")),
-            format!("{}{}", text("nemesis"), if is_promised(&row, registry) { "" } else { " (not tolerated)" }),
-            [counted("faults", "fault"), counted("operations", "operation"), counted("nodes", "node")].join(", "),
+            format!("{}{}", text("nemesis"), if has_guarantee(&row, registry) { "" } else { " (not tolerated)" }),
+            [format_count("faults", "fault"), format_count("operations", "operation"), format_count("nodes", "node")]
+                .join(", "),
             format!("{} of {} runs", text("alike"), text("runs")),
         ]);
     }
@@ -181,27 +194,27 @@ mod tests {
     use netsplit_campaign::cell;
 
     #[test]
-    fn a_comparison_of_one_system_shows_the_planted_bugs_of_no_other() {
+    fn comparing_one_system_includes_only_its_own_buggy_variants() {
         let registry = Registry::builtin();
         let scope = |systems| Scope {
             registry: registry.clone(),
             systems,
             nemeses: vec!["none".into()],
             seeds: 1,
-            size: cell::RunSize { rate: 1, ..cell::RunSize::of_length(Duration::from_secs(1)) },
+            size: cell::RunSize { rate: 1, ..cell::RunSize::with_length(Duration::from_secs(1)) },
             cluster: None,
         };
         let redis = registry.system("redis").expect("it is registered");
-        let shown = planted(&scope(vec![redis]), &[]);
-        let names: Vec<&str> = shown.iter().map(|bug| bug.system).collect();
-        assert!(names.contains(&"redis-cas-race") && shown.iter().all(|bug| bug.twin == "redis"), "{names:?}");
+        let bugs = uncovered_bugs(&scope(vec![redis]), &[]);
+        let names: Vec<&str> = bugs.iter().map(|bug| bug.system).collect();
+        assert!(names.contains(&"redis-cas-race") && bugs.iter().all(|bug| bug.twin == "redis"), "{names:?}");
         assert!(!names.contains(&"redis-stale-cache"), "this listed system was not selected: {names:?}");
-        assert_eq!(planted(&scope(registry.systems().to_vec()), &[]).len(), BUGS.len());
+        assert_eq!(uncovered_bugs(&scope(registry.systems().to_vec()), &[]).len(), BUGS.len());
     }
 
     #[test]
-    fn an_exhibit_beyond_its_system_s_promises_says_so() {
-        let mut gallery = Table::new(&HEAD);
+    fn marks_counterexamples_whose_faults_are_not_tolerated() {
+        let mut gallery = Table::new(&COLUMNS);
         for (system, nemesis) in [("redis", "amnesia"), ("redis-everysec", "power-loss"), ("redis", "unknown")] {
             let row = ["x", system, "set-full", "lost", "set", nemesis, "0", "1", "2", "1", "1", "3"];
             gallery.rows.push(row.map(str::to_owned).to_vec());

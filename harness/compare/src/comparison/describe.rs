@@ -6,12 +6,14 @@ use netsplit_runtime::system::Level;
 
 use super::aggregate::Aggregate;
 use super::choice;
-use super::literature::compared;
-use super::measure::Share;
+use super::literature::check_expectations;
+use super::measure::Ratio;
 use super::summary::Entry;
+#[doc(hidden)]
+pub use crate::compat::in_comparison_describe::*;
 use crate::registry::Registry;
 use crate::report::escaped_for_markdown;
-use netsplit_campaign::statistics::wilson;
+use netsplit_campaign::statistics::wilson_interval;
 use netsplit_report::table::Table;
 use netsplit_report::table::sortable::Column;
 
@@ -33,17 +35,21 @@ pub const COLUMNS: &[Column<Aggregate>] = &[
     Column {
         name: "Strongest model that held",
         about: "The strongest register model that held in every run. Models that the checker could not decide are in parentheses.",
-        text: |aggregate| aggregate.rungs.describe().unwrap_or_else(none),
-        key: Some(|aggregate| aggregate.rungs.height().map(f64::from)),
+        text: |aggregate| aggregate.rungs.describe().unwrap_or_else(placeholder),
+        key: Some(|aggregate| aggregate.rungs.strongest_rank().map(f64::from)),
     },
     Column {
         name: "Failed runs",
         about: "Runs that violated the guarantee or failed to recover. A count in parentheses means that the system \
                 guarantees nothing under these faults, so it was checked against its strongest guarantee.",
         text: |aggregate| {
-            if aggregate.claim.is_some() { of(aggregate.broken) } else { format!("({})", of(aggregate.broken)) }
+            if aggregate.claim.is_some() {
+                format_share(aggregate.broken)
+            } else {
+                format!("({})", format_share(aggregate.broken))
+            }
         },
-        key: Some(|aggregate| share(aggregate.broken)),
+        key: Some(|aggregate| fraction(aggregate.broken)),
     },
     Column {
         name: "Undecided runs",
@@ -54,131 +60,136 @@ pub const COLUMNS: &[Column<Aggregate>] = &[
     Column {
         name: "Vacuous runs",
         about: "Runs that were inconclusive because the faults had no effect or the history could not have shown a violation.",
-        text: |aggregate| percent(share(aggregate.vacuous)),
-        key: Some(|aggregate| share(aggregate.vacuous)),
+        text: |aggregate| format_percent(fraction(aggregate.vacuous)),
+        key: Some(|aggregate| fraction(aggregate.vacuous)),
     },
     Column {
         name: "Lost writes",
         about: "Acknowledged writes that were lost in the set workload. The range is a 95% Wilson confidence interval, \
                 which assumes that writes are independent.",
-        text: lost,
-        key: Some(|aggregate| share(aggregate.lost)),
+        text: format_lost_writes,
+        key: Some(|aggregate| fraction(aggregate.lost)),
     },
     Column {
         name: "Availability",
         about: "The share of requests that succeeded, not counting the final reads.",
-        text: |aggregate| percent(share(aggregate.service.answered)),
-        key: Some(|aggregate| share(aggregate.service.answered)),
+        text: |aggregate| format_percent(fraction(aggregate.service.answered)),
+        key: Some(|aggregate| fraction(aggregate.service.answered)),
     },
     Column {
         name: "Majority side",
         about: "Availability during partitions at nodes that could reach a majority of the cluster.",
-        text: |aggregate| percent(share(aggregate.service.majority)),
-        key: Some(|aggregate| share(aggregate.service.majority)),
+        text: |aggregate| format_percent(fraction(aggregate.service.majority)),
+        key: Some(|aggregate| fraction(aggregate.service.majority)),
     },
     Column {
         name: "Minority side",
         about: "Availability during partitions at nodes that could not reach a majority. Some requests succeed by waiting \
                 until the partition heals.",
-        text: |aggregate| percent(share(aggregate.service.minority)),
-        key: Some(|aggregate| share(aggregate.service.minority)),
+        text: |aggregate| format_percent(fraction(aggregate.service.minority)),
+        key: Some(|aggregate| fraction(aggregate.service.minority)),
     },
     Column {
         name: "p50",
         about: "The median latency of successful requests, in simulated time.",
-        text: |aggregate| took(aggregate.latency(50)),
-        key: Some(|aggregate| aggregate.latency(50).map(ms)),
+        text: |aggregate| format_duration(aggregate.latency_percentile(50)),
+        key: Some(|aggregate| aggregate.latency_percentile(50).map(to_ms)),
     },
     Column {
         name: "p99",
         about: "The 99th percentile of the latency of successful requests.",
-        text: |aggregate| took(aggregate.latency(99)),
-        key: Some(|aggregate| aggregate.latency(99).map(ms)),
+        text: |aggregate| format_duration(aggregate.latency_percentile(99)),
+        key: Some(|aggregate| aggregate.latency_percentile(99).map(to_ms)),
     },
     Column {
         name: "Messages per operation",
         about: "Network messages per client operation, including messages between clients and nodes.",
-        text: |aggregate| messages(aggregate).map_or_else(none, |each| format!("{each:.1}")),
-        key: Some(messages),
+        text: |aggregate| messages_per_operation(aggregate).map_or_else(placeholder, |each| format!("{each:.1}")),
+        key: Some(messages_per_operation),
     },
     Column {
         name: "Converged",
         about: "Runs in which all nodes returned the same final values, and the longest time from the end of the faults to \
                 the last final read. The final reads start one second after the faults end.",
-        text: converged,
-        key: Some(|aggregate| share(aggregate.converged.0)),
+        text: format_convergence,
+        key: Some(|aggregate| fraction(aggregate.converged.0)),
     },
 ];
 
 /// What stands where there is no number.
-fn none() -> String {
+fn placeholder() -> String {
     "–".to_owned()
 }
 
 fn format_claim(claim: Option<(Level, bool)>) -> String {
     match claim {
         None => "none".to_owned(),
-        Some((level, false)) => level.word().to_owned(),
-        Some((level, true)) => format!("{} (buggy)", level.word()),
+        Some((level, false)) => level.description().to_owned(),
+        Some((level, true)) => format!("{} (buggy)", level.description()),
     }
 }
 
 /// A share as a number; `None` of nothing.
-pub fn share(Share { hits, all }: Share) -> Option<f64> {
-    let number = |count| f64::from(u32::try_from(count).unwrap_or(u32::MAX));
-    (all > 0).then(|| number(hits) / number(all))
+pub fn fraction(Ratio { hits, all }: Ratio) -> Option<f64> {
+    let to_f64 = |count| f64::from(u32::try_from(count).unwrap_or(u32::MAX));
+    (all > 0).then(|| to_f64(hits) / to_f64(all))
 }
 
-fn percent(share: Option<f64>) -> String {
-    share.map_or_else(none, |share| format!("{:.1}%", 100.0 * share))
+fn format_percent(share: Option<f64>) -> String {
+    share.map_or_else(placeholder, |share| format!("{:.1}%", 100.0 * share))
 }
 
-fn of(Share { hits, all }: Share) -> String {
+fn format_share(Ratio { hits, all }: Ratio) -> String {
     format!("{hits} of {all}")
 }
 
-fn lost(aggregate: &Aggregate) -> String {
-    let Some((low, high)) = wilson(aggregate.lost.hits, aggregate.lost.all) else { return none() };
-    format!("{} ({:.1}–{:.1}%)", of(aggregate.lost), 100.0 * low, 100.0 * high)
+fn format_lost_writes(aggregate: &Aggregate) -> String {
+    let Some((low, high)) = wilson_interval(aggregate.lost.hits, aggregate.lost.all) else { return placeholder() };
+    format!("{} ({:.1}–{:.1}%)", format_share(aggregate.lost), 100.0 * low, 100.0 * high)
 }
 
 /// Milliseconds as a number.
-pub fn ms(time: Duration) -> f64 {
+pub fn to_ms(time: Duration) -> f64 {
     time.as_secs_f64() * 1000.0
 }
 
-fn took(time: Option<Duration>) -> String {
-    time.map_or_else(none, |time| format!("{:.0} ms", ms(time)))
+fn format_duration(time: Option<Duration>) -> String {
+    time.map_or_else(placeholder, |time| format!("{:.0} ms", to_ms(time)))
 }
 
-fn messages(aggregate: &Aggregate) -> Option<f64> {
-    share(Share { hits: aggregate.service.messages, all: aggregate.service.answered.all })
+fn messages_per_operation(aggregate: &Aggregate) -> Option<f64> {
+    fraction(Ratio { hits: aggregate.service.messages, all: aggregate.service.answered.all })
 }
 
-fn converged(aggregate: &Aggregate) -> String {
+fn format_convergence(aggregate: &Aggregate) -> String {
     let (runs, longest) = aggregate.converged;
-    if runs.hits == 0 { of(runs) } else { format!("{}, {}", of(runs), took(Some(longest))) }
+    if runs.hits == 0 {
+        format_share(runs)
+    } else {
+        format!("{}, {}", format_share(runs), format_duration(Some(longest)))
+    }
 }
 
 /// Where the report of the counterexample is, beside the page.
-pub fn report(counterexample: &str) -> String {
+pub fn report_path(counterexample: &str) -> String {
     format!("{counterexample}/report.html")
 }
 
 /// For people: the columns, and a link to the counterexample.
-pub fn people(aggregates: &[Aggregate]) -> Table {
+pub fn display_table(aggregates: &[Aggregate]) -> Table {
     let mut table = Table::from_columns(COLUMNS, aggregates);
     table.head.push("Counterexample".to_owned());
     for (row, aggregate) in table.rows.iter_mut().zip(aggregates) {
-        let found = || if aggregate.first.is_some() { anomaly(aggregate) } else { none() };
-        let link = aggregate.counterexample();
-        let link = link.map_or_else(found, |link| format!("[{}]({link}/report.md)", anomaly(aggregate)));
+        let unlinked_anomaly = || if aggregate.first.is_some() { escaped_anomaly(aggregate) } else { placeholder() };
+        let link = aggregate.counterexample_dir();
+        let link =
+            link.map_or_else(unlinked_anomaly, |link| format!("[{}]({link}/report.md)", escaped_anomaly(aggregate)));
         row.push(link);
     }
     table
 }
 
-fn anomaly(aggregate: &Aggregate) -> String {
+fn escaped_anomaly(aggregate: &Aggregate) -> String {
     aggregate.first.as_ref().map(|(_, _, signature)| escaped_for_markdown(&signature.anomaly)).unwrap_or_default()
 }
 
@@ -189,7 +200,7 @@ const FIELDS: &[Field] = &[
     ("system", |aggregate| aggregate.system.clone()),
     ("nemesis", |aggregate| aggregate.nemesis.clone()),
     ("workloads", |aggregate| aggregate.workloads.join("+")),
-    ("claim", |aggregate| aggregate.claim.map(|(level, _)| level.word().to_owned()).unwrap_or_default()),
+    ("claim", |aggregate| aggregate.claim.map(|(level, _)| level.description().to_owned()).unwrap_or_default()),
     ("weakened", |aggregate| aggregate.claim.is_some_and(|(_, weakened)| weakened).to_string()),
     ("strongest", |aggregate| aggregate.rungs.describe().unwrap_or_default()),
     ("runs", |aggregate| aggregate.broken.all.to_string()),
@@ -198,29 +209,35 @@ const FIELDS: &[Field] = &[
     ("vacuous", |aggregate| aggregate.vacuous.hits.to_string()),
     ("writes_acknowledged", |aggregate| aggregate.lost.all.to_string()),
     ("writes_lost", |aggregate| aggregate.lost.hits.to_string()),
-    ("lost_share", |aggregate| number(share(aggregate.lost))),
-    ("lost_low", |aggregate| number(wilson(aggregate.lost.hits, aggregate.lost.all).map(|(low, _)| low))),
-    ("lost_high", |aggregate| number(wilson(aggregate.lost.hits, aggregate.lost.all).map(|(_, high)| high))),
-    ("available", |aggregate| number(share(aggregate.service.answered))),
-    ("available_majority", |aggregate| number(share(aggregate.service.majority))),
-    ("available_minority", |aggregate| number(share(aggregate.service.minority))),
-    ("p50_ms", |aggregate| number(aggregate.latency(50).map(ms))),
-    ("p99_ms", |aggregate| number(aggregate.latency(99).map(ms))),
-    ("messages_per_operation", |aggregate| number(messages(aggregate))),
+    ("lost_share", |aggregate| format_number(fraction(aggregate.lost))),
+    ("lost_low", |aggregate| {
+        format_number(wilson_interval(aggregate.lost.hits, aggregate.lost.all).map(|(low, _)| low))
+    }),
+    ("lost_high", |aggregate| {
+        format_number(wilson_interval(aggregate.lost.hits, aggregate.lost.all).map(|(_, high)| high))
+    }),
+    ("available", |aggregate| format_number(fraction(aggregate.service.answered))),
+    ("available_majority", |aggregate| format_number(fraction(aggregate.service.majority))),
+    ("available_minority", |aggregate| format_number(fraction(aggregate.service.minority))),
+    ("p50_ms", |aggregate| format_number(aggregate.latency_percentile(50).map(to_ms))),
+    ("p99_ms", |aggregate| format_number(aggregate.latency_percentile(99).map(to_ms))),
+    ("messages_per_operation", |aggregate| format_number(messages_per_operation(aggregate))),
     ("converged", |aggregate| aggregate.converged.0.hits.to_string()),
-    ("converged_ms", |aggregate| number((aggregate.converged.0.hits > 0).then(|| ms(aggregate.converged.1)))),
-    ("anomaly", |aggregate| aggregate.first.as_ref().map(|(_, _, one)| one.anomaly.clone()).unwrap_or_default()),
+    ("converged_ms", |aggregate| format_number((aggregate.converged.0.hits > 0).then(|| to_ms(aggregate.converged.1)))),
+    ("anomaly", |aggregate| {
+        aggregate.first.as_ref().map(|(_, _, signature)| signature.anomaly.clone()).unwrap_or_default()
+    }),
     ("seed", |aggregate| aggregate.first.as_ref().map(|(_, seed, _)| seed.to_string()).unwrap_or_default()),
-    ("counterexample", |aggregate| aggregate.counterexample().unwrap_or_default()),
+    ("counterexample", |aggregate| aggregate.counterexample_dir().unwrap_or_default()),
 ];
 
 /// Formats a CSV cell, which is empty if the value is not known.
-pub(crate) fn number(value: Option<f64>) -> String {
+pub(crate) fn format_number(value: Option<f64>) -> String {
     value.map(|value| format!("{value:.4}")).unwrap_or_default()
 }
 
 /// For other programs: shares from 0 to 1, times in milliseconds, an empty cell is not known.
-pub fn programs(aggregates: &[Aggregate]) -> Table {
+pub fn data_table(aggregates: &[Aggregate]) -> Table {
     let names: Vec<&str> = FIELDS.iter().map(|(name, _)| *name).collect();
     let mut table = Table::new(&names);
     table.rows = aggregates.iter().map(|aggregate| FIELDS.iter().map(|(_, text)| text(aggregate)).collect()).collect();
@@ -231,25 +248,29 @@ pub fn programs(aggregates: &[Aggregate]) -> Table {
 const COMMAND_PREFIXES: [&str; 2] = ["Generated by `", "Made by `"];
 
 /// Returns the command that generated a `matrix.md`.
-pub fn command_in(page: &str) -> Option<&str> {
+pub fn parse_command(page: &str) -> Option<&str> {
     let (_, rest) = COMMAND_PREFIXES.iter().find_map(|prefix| page.split_once(prefix))?;
     rest.split_once('`').map(|(command, _)| command)
 }
 
 /// Returns the table for the terminal, which leaves most columns to the files.
-pub fn terminal(aggregates: &[Aggregate]) -> Table {
+pub fn terminal_table(aggregates: &[Aggregate]) -> Table {
     let mut table = Table::new(&["System", "Faults", "Failed runs", "Lost writes", "Availability"]);
     for aggregate in aggregates {
-        let failed =
-            if aggregate.claim.is_some() { of(aggregate.broken) } else { format!("({})", of(aggregate.broken)) };
-        let (lost, available) = (Entry::anomalies(aggregate.lost).text, percent(share(aggregate.service.answered)));
+        let failed = if aggregate.claim.is_some() {
+            format_share(aggregate.broken)
+        } else {
+            format!("({})", format_share(aggregate.broken))
+        };
+        let (lost, available) =
+            (Entry::anomalies(aggregate.lost).text, format_percent(fraction(aggregate.service.answered)));
         table.rows.push(vec![aggregate.system.clone(), aggregate.nemesis.clone(), failed, lost, available]);
     }
     table
 }
 
 /// Returns one row per system, which combines the fault families that the system claims to tolerate.
-fn guarantees(aggregates: &[Aggregate]) -> Table {
+fn guarantees_table(aggregates: &[Aggregate]) -> Table {
     let mut table = Table::new(&[
         "System",
         "Strongest guarantee",
@@ -259,23 +280,24 @@ fn guarantees(aggregates: &[Aggregate]) -> Table {
         "Counterexample",
     ]);
     for rows in aggregates.chunk_by(|a, b| a.system == b.system) {
-        let claimed: Vec<&Aggregate> = rows.iter().filter(|row| row.claim.is_some()).collect();
-        let (mut failed, mut lost) = (Share::default(), Share::default());
-        for row in &claimed {
+        let tolerated_rows: Vec<&Aggregate> = rows.iter().filter(|row| row.claim.is_some()).collect();
+        let (mut failed, mut lost) = (Ratio::default(), Ratio::default());
+        for row in &tolerated_rows {
             failed.add(row.broken);
             lost.add(row.lost);
         }
-        let strongest = claimed.iter().filter_map(|row| row.claim).map(|(level, _)| level).min();
-        let is_buggy = claimed.iter().any(|row| row.claim.is_some_and(|(_, weakened)| weakened));
-        let link =
-            claimed.iter().find_map(|row| Some(format!("[{}]({}/report.md)", anomaly(row), row.counterexample()?)));
+        let strongest = tolerated_rows.iter().filter_map(|row| row.claim).map(|(level, _)| level).min();
+        let is_buggy = tolerated_rows.iter().any(|row| row.claim.is_some_and(|(_, weakened)| weakened));
+        let link = tolerated_rows
+            .iter()
+            .find_map(|row| Some(format!("[{}]({}/report.md)", escaped_anomaly(row), row.counterexample_dir()?)));
         table.rows.push(vec![
             rows[0].system.clone(),
             format_claim(strongest.map(|level| (level, is_buggy))),
-            format!("{} of {}", claimed.len(), rows.len()),
+            format!("{} of {}", tolerated_rows.len(), rows.len()),
             Entry::anomalies(failed).text,
             Entry::anomalies(lost).text,
-            link.unwrap_or_else(none),
+            link.unwrap_or_else(placeholder),
         ]);
     }
     table
@@ -298,11 +320,13 @@ pub fn markdown(aggregates: &[Aggregate], command: &str, registry: &Registry) ->
     sections.push(format!(
         "## Guarantees by system\n\nEach row covers only the fault families that the system claims to tolerate. A buggy \
          variant claims more than it provides, so it is expected to fail.\n\n{}",
-        guarantees(aggregates).markdown()
+        guarantees_table(aggregates).markdown()
     ));
     // These sentences contain no user text, so their backticks are not escaped.
-    let expectations: Vec<String> =
-        compared(&programs(aggregates)).iter().map(|expectation| format!("- {}\n", expectation.describe())).collect();
+    let expectations: Vec<String> = check_expectations(&data_table(aggregates))
+        .iter()
+        .map(|expectation| format!("- {}\n", expectation.describe()))
+        .collect();
     sections.push(format!("## Agreement with published results\n\n{}", expectations.concat()));
     sections.join("\n")
 }

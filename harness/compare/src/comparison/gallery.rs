@@ -8,54 +8,54 @@ use super::counterexamples::{self, Counterexample};
 use crate::capsule;
 use crate::pipeline::Trial;
 use crate::shrink::{Size, with_experiments};
-use netsplit_campaign::NotRun;
-use netsplit_campaign::jobs::{Halted, Jobs};
+use netsplit_campaign::SweepError;
+use netsplit_campaign::jobs::{Jobs, JobsError};
 
-/// Where each anomaly of `aggregates` was found first, and with `planted` where the bugs are that show an anomaly which no aggregate does,
-/// each in the runs that are made for it.
+/// Where each anomaly of `aggregates` was found first, and with `include_buggy_variants` where the bugs are that show
+/// an anomaly which no aggregate does, each in the runs that are made for it.
 pub fn find(
     scope: &Scope,
     aggregates: &[Aggregate],
-    planted: bool,
+    include_buggy_variants: bool,
     jobs: &Jobs<'_>,
-) -> Result<Vec<Counterexample>, Halted<NotRun>> {
-    let mut found = counterexamples::of(aggregates, scope.seeds);
-    let bugs = if planted { counterexamples::planted(scope, &found) } else { Vec::new() };
+) -> Result<Vec<Counterexample>, JobsError<SweepError>> {
+    let mut examples = counterexamples::from_aggregates(aggregates, scope.seeds);
+    let bugs = if include_buggy_variants { counterexamples::uncovered_bugs(scope, &examples) } else { Vec::new() };
     for bug in bugs {
         let runs = scope.run(&bug.cells()[..1], jobs, Trial::signatures)?;
         let runs: Vec<_> = runs.into_iter().map(|(_, signatures)| signatures).collect();
-        let is_new = |one: &Counterexample| {
-            !found.iter().any(|known: &Counterexample| known.signature.anomaly == one.signature.anomaly)
+        let is_new = |candidate: &Counterexample| {
+            !examples.iter().any(|existing: &Counterexample| existing.signature.anomaly == candidate.signature.anomaly)
         };
-        found.extend(counterexamples::of_bug(&bug, &runs).filter(is_new));
+        examples.extend(counterexamples::from_bug_runs(&bug, &runs).filter(is_new));
     }
-    Ok(found)
+    Ok(examples)
 }
 
-/// Writes a small run for each counterexample, found among `most` candidates, to a folder that has nothing else then, and says how
-/// small each is.
+/// Writes a small run for each counterexample, found among `max_candidates` candidates, to a folder that has nothing
+/// else then, and says how small each is.
 pub fn write(
     scope: &Scope,
     counterexamples: &[Counterexample],
-    most: usize,
-    folder: &Path,
+    max_candidates: usize,
+    dir: &Path,
     jobs: &Jobs<'_>,
-) -> Result<Vec<Size>, Halted<NotRun>> {
-    if folder.exists() {
-        std::fs::remove_dir_all(folder).map_err(NotRun::files(folder))?;
+) -> Result<Vec<Size>, JobsError<SweepError>> {
+    if dir.exists() {
+        std::fs::remove_dir_all(dir).map_err(SweepError::write_error(dir))?;
     }
-    std::fs::create_dir_all(folder).map_err(NotRun::files(folder))?;
-    let sizes = jobs.all(counterexamples, |one| {
-        let smallest = one.smallest(scope, most, jobs.stop)?.trial;
-        let trial = with_experiments(smallest, &one.signature)?;
-        let folder = folder.join(one.name());
-        let files = trial.files_counted_by(&folder, one.frequency, &one.command(scope));
-        files.and_then(|files| capsule::write(&folder, &files)).map_err(NotRun::files(&folder))?;
-        Ok(Size::of(&trial.case))
+    std::fs::create_dir_all(dir).map_err(SweepError::write_error(dir))?;
+    let sizes = jobs.try_map(counterexamples, |example| {
+        let shrunk_trial = example.shrink(scope, max_candidates, jobs.stop)?.trial;
+        let trial = with_experiments(shrunk_trial, &example.signature)?;
+        let dir = dir.join(example.dir_name());
+        let files = trial.files_with_frequency(&dir, example.frequency, &example.command(scope));
+        files.and_then(|files| capsule::write(&dir, &files)).map_err(SweepError::write_error(&dir))?;
+        Ok(Size::from_plan(&trial.case))
     })?;
     // a search that was stopped ends with a run that is larger than it has to be
     if (jobs.stop)() {
-        return Err(Halted::Stopped { done: 0, all: counterexamples.len() as u64 });
+        return Err(JobsError::Stopped { done: 0, all: counterexamples.len() as u64 });
     }
     Ok(sizes)
 }

@@ -8,9 +8,9 @@ use std::time::Duration;
 use netsplit_checker::{History, Outcome};
 use netsplit_nemesis::{CutKind, Fault, NONE, Step};
 
-use super::measure::Share;
+use super::measure::Ratio;
 use crate::plan::case::Case;
-use crate::plan::{BY_HAND, BadConfig, Config, Plan};
+use crate::plan::{BadConfig, Config, MANUAL_NEMESIS, Plan};
 use crate::registry::Registry;
 use crate::simulate;
 
@@ -31,8 +31,8 @@ fn margin_ms(length_ms: u64) -> u64 {
 /// The successful requests on each side of the partition.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Availability {
-    pub(crate) majority: Share,
-    pub(crate) minority: Share,
+    pub(crate) majority: Ratio,
+    pub(crate) minority: Ratio,
 }
 
 /// Plans a run with one partition of this length, and returns it with the config that it was generated from.
@@ -42,7 +42,7 @@ pub(crate) fn plan(base: &Config, length: Duration, registry: &Registry) -> Resu
     let lasts_ms = u64::try_from(length.as_millis()).unwrap_or(u64::MAX);
     let time_limit = length.saturating_add(Duration::from_millis(2 * margin_ms(lasts_ms)));
     let config = Config { nemesis: NONE.name.to_owned(), time_limit, ..base.clone() };
-    let healthy = Case::draw(0, &config, registry)?;
+    let healthy = Case::generate(0, &config, registry)?;
     let minority = minority(&healthy).to_vec();
     if minority.is_empty() {
         return Ok(None);
@@ -51,7 +51,8 @@ pub(crate) fn plan(base: &Config, length: Duration, registry: &Registry) -> Resu
     let majority = healthy.cluster().hosts().into_iter().filter(|host| !minority.contains(host)).collect();
     let fault = Fault::Cut { sides: vec![minority, majority], kind: CutKind::Drop };
     let step = Step { id: 0, at_ms: healthy.start_ms + margin_ms(lasts_ms), lasts_ms, mid_sync: false, fault };
-    let case = healthy.with(Plan { schedule: vec![step], nemesis: BY_HAND.to_owned(), ..healthy.plan.clone() })?;
+    let case =
+        healthy.with_plan(Plan { schedule: vec![step], nemesis: MANUAL_NEMESIS.to_owned(), ..healthy.plan.clone() })?;
     Ok(Some((config, case)))
 }
 
@@ -65,25 +66,25 @@ pub(crate) fn availability(plan: &Plan, history: &History) -> Availability {
     let partition = plan.schedule.first().expect("the plan has a partition");
     let [start, end, margin] =
         [partition.at_ms, partition.ends_ms(), margin_ms(partition.lasts_ms)].map(Duration::from_millis);
-    let counted = start + margin..end.saturating_sub(margin);
+    let measured_window = start + margin..end.saturating_sub(margin);
     let mut sides = Availability::default();
     for operation in
-        history.operations().iter().flatten().filter(|operation| counted.contains(&operation.invocation.time))
+        history.operations().iter().flatten().filter(|operation| measured_window.contains(&operation.invocation.time))
     {
         let node = operation.invocation.node.as_deref().unwrap_or_default();
         let side =
             if minority(plan).iter().any(|name| name == node) { &mut sides.minority } else { &mut sides.majority };
         // With a long timeout, a request can succeed by waiting for the partition to heal. That is not availability.
         let is_in_time = operation.completion.is_some_and(|completion| completion.time < end);
-        side.count(is_in_time && matches!(operation.outcome(), Outcome::Ok(_)));
+        side.record(is_in_time && matches!(operation.outcome(), Outcome::Ok(_)));
     }
     sides
 }
 
 /// Runs the measurement for the matrix. Returns `None` for real programs, whose runs are slow.
 pub(super) fn measure(system: &str, registry: &Registry) -> Option<Availability> {
-    let known = registry.system(system).ok().filter(|_| !registry.deployment().settings().has_expensive_runs)?;
-    let workload = registry.workload_for(known)?.name.to_owned();
+    let system_def = registry.system(system).ok().filter(|_| !registry.deployment().settings().has_expensive_runs)?;
+    let workload = registry.workload_for(system_def)?.name.to_owned();
     let base = Config { system: system.to_owned(), workload, ..Config::default() };
     let (_, case) = plan(&base, MATRIX_LENGTH, registry).ok()??;
     Some(availability(&case, &simulate::run(&case).ok()?.history))
@@ -94,7 +95,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_system_that_needs_no_majority_serves_the_minority() {
+    fn only_a_system_without_quorums_serves_the_minority_side() {
         let measure = |system: &str| measure(system, &Registry::builtin()).expect("the system is registered");
         for system in ["redis", "quorum", "raft"] {
             let Availability { majority, minority } = measure(system);
@@ -106,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn the_minority_is_the_largest_that_leaves_a_majority() {
+    fn minority_is_as_large_as_possible() {
         for (nodes, expected) in [(1, None), (2, None), (3, Some(1)), (4, Some(1)), (5, Some(2)), (9, Some(4))] {
             let planned = plan(&Config { nodes, ..Config::default() }, MATRIX_LENGTH, &Registry::builtin())
                 .expect("the config is valid");

@@ -3,12 +3,12 @@
 
 use maud::{Markup, html};
 
-use super::chart::{LEFT, LINE, RIGHT, WIDTH, frame};
-use super::measure::Measure;
+use super::chart::{PLOT_LEFT, PLOT_RIGHT, PLOT_WIDTH, ROW_HEIGHT, render_frame};
+use super::measure::Measurement;
 use super::{Scope, workloads};
-use netsplit_campaign::NotRun;
-use netsplit_campaign::cell::{Cell, Draw, RunSize};
-use netsplit_campaign::jobs::{Halted, Jobs};
+use netsplit_campaign::SweepError;
+use netsplit_campaign::cell::{Cell, RunParams, RunSize};
+use netsplit_campaign::jobs::{Jobs, JobsError};
 use netsplit_report::table::Table;
 
 /// The name of the table beside the comparison.
@@ -23,70 +23,72 @@ const LENGTH_MS: u64 = 5000;
 const COLUMNS: [&str; 4] = ["system", "nodes", "operations", "messages"];
 
 /// The runs: each system that keeps a promise, with so many nodes.
-fn draws(scope: &Scope, nodes: &[usize]) -> Vec<Draw> {
-    let kept = scope.systems.iter().filter(|system| system.claims.iter().any(|claim| !claim.weakened));
-    let cells = kept.filter_map(|system| {
+fn plan_runs(scope: &Scope, cluster_sizes: &[usize]) -> Vec<RunParams> {
+    let correct_systems = scope.systems.iter().filter(|system| system.claims.iter().any(|claim| !claim.weakened));
+    let cells = correct_systems.filter_map(|system| {
         let workload = *workloads(system, &scope.registry).first()?;
         Some(Cell::new(system.name, workload, "none"))
     });
-    let sized = |cell: Cell| {
-        let draw = move |nodes: &usize| Draw {
+    let runs_for_cell = |cell: Cell| {
+        let run_with_size = move |cluster_sizes: &usize| RunParams {
             cell: cell.clone(),
-            size: RunSize { nodes: *nodes, length_ms: LENGTH_MS, ..scope.size },
+            size: RunSize { nodes: *cluster_sizes, length_ms: LENGTH_MS, ..scope.size },
             seed: 0,
             cluster: None,
         };
-        nodes.iter().map(draw).collect::<Vec<_>>()
+        cluster_sizes.iter().map(run_with_size).collect::<Vec<_>>()
     };
-    cells.flat_map(sized).collect()
+    cells.flat_map(runs_for_cell).collect()
 }
 
 /// Measures each system of a comparison with so many nodes.
-pub fn measure(scope: &Scope, nodes: &[usize], jobs: &Jobs<'_>) -> Result<Table, Halted<NotRun>> {
-    let draws = draws(scope, nodes);
-    let services = jobs.all(&draws, |draw| Ok(Measure::of(&draw.trial(&scope.registry)?).service))?;
+pub fn measure(scope: &Scope, cluster_sizes: &[usize], jobs: &Jobs<'_>) -> Result<Table, JobsError<SweepError>> {
+    let runs = plan_runs(scope, cluster_sizes);
+    let services = jobs.try_map(&runs, |params| Ok(Measurement::from_trial(&params.run(&scope.registry)?).service))?;
     let mut table = Table::new(&COLUMNS);
-    table.rows = draws
+    table.rows = runs
         .iter()
         .zip(services)
-        .map(|(draw, service)| {
-            let numbers = [draw.size.nodes as u64, service.answered.all, service.messages];
-            std::iter::once(draw.cell.system.clone()).chain(numbers.map(|number| number.to_string())).collect()
+        .map(|(params, service)| {
+            let numbers = [params.size.nodes as u64, service.answered.all, service.messages];
+            std::iter::once(params.cell.system.clone()).chain(numbers.map(|number| number.to_string())).collect()
         })
         .collect();
     Ok(table)
 }
 
 /// A system with its messages for each operation, by the number of its nodes.
-struct Line {
+struct Series {
     system: String,
-    each: Vec<f64>,
+    messages_per_op: Vec<f64>,
 }
 
-fn lines(table: &Table) -> Vec<Line> {
-    let mut lines: Vec<Line> = Vec::new();
+fn parse_series(table: &Table) -> Vec<Series> {
+    let mut all_series: Vec<Series> = Vec::new();
     for row in table.rows() {
         let number = |column| row.text(column).parse::<f64>().unwrap_or_default();
-        let each = number("messages") / number("operations").max(1.0);
-        match lines.last_mut().filter(|line| line.system == row.text("system")) {
-            Some(line) => line.each.push(each),
-            None => lines.push(Line { system: row.text("system").to_owned(), each: vec![each] }),
+        let per_operation = number("messages") / number("operations").max(1.0);
+        match all_series.last_mut().filter(|line| line.system == row.text("system")) {
+            Some(line) => line.messages_per_op.push(per_operation),
+            None => {
+                all_series.push(Series { system: row.text("system").to_owned(), messages_per_op: vec![per_operation] })
+            }
         }
     }
-    let most = |line: &Line| line.each.last().copied().unwrap_or_default();
-    lines.sort_by(|one, other| most(one).total_cmp(&most(other)));
-    lines
+    let at_largest_size = |line: &Series| line.messages_per_op.last().copied().unwrap_or_default();
+    all_series.sort_by(|a, b| at_largest_size(a).total_cmp(&at_largest_size(b)));
+    all_series
 }
 
 /// The figure; nothing where nothing was measured.
 pub(super) fn chart(table: &Table) -> Markup {
-    let lines = lines(table);
+    let lines = parse_series(table);
     let title = "Messages per operation as the cluster grows";
-    let marks = html! { @for (y, line) in (LINE..).step_by(LINE as usize).zip(&lines) { (system(y, line)) } };
+    let marks = html! { @for (y, line) in (ROW_HEIGHT..).step_by(ROW_HEIGHT as usize).zip(&lines) { (render_series(y, line)) } };
     html! {
         @if !lines.is_empty() {
             div.charts {
-                (frame(title, &["1", "10", "100", "1,000", "10,000"], lines.len(), &marks, &html! {
+                (render_frame(title, &["1", "10", "100", "1,000", "10,000"], lines.len(), &marks, &html! {
                     "The dots show clusters of 5, 25 and 50 nodes at the same request rate, without faults, on a "
                     "logarithmic scale. Traffic grows quadratically when every node monitors every other node, and "
                     "linearly when a leader replicates a log."
@@ -96,16 +98,18 @@ pub(super) fn chart(table: &Table) -> Markup {
     }
 }
 
-fn system(y: u32, line: &Line) -> Markup {
-    let x = |each: f64| format!("{:.1}", f64::from(LEFT) + f64::from(WIDTH) * (each.max(1.0).log10() / 4.0).min(1.0));
+fn render_series(y: u32, line: &Series) -> Markup {
+    let x = |per_operation: f64| {
+        format!("{:.1}", f64::from(PLOT_LEFT) + f64::from(PLOT_WIDTH) * (per_operation.max(1.0).log10() / 4.0).min(1.0))
+    };
     let middle = y - 4;
-    let values: Vec<String> = line.each.iter().map(|each| format!("{each:.0}")).collect();
+    let values: Vec<String> = line.messages_per_op.iter().map(|per_operation| format!("{per_operation:.0}")).collect();
     html! {
         g.dot {
-            text.lanelabel x=(LEFT - 10) y=(y) text-anchor="end" { (line.system) }
-            @for two in line.each.windows(2) { line x1=(x(two[0])) y1=(middle) x2=(x(two[1])) y2=(middle) {} }
-            @for each in &line.each { circle cx=(x(*each)) cy=(middle) r="3.5" {} }
-            text.tick x=(RIGHT + 12) y=(y) { (values.join(", ")) }
+            text.lanelabel x=(PLOT_LEFT - 10) y=(y) text-anchor="end" { (line.system) }
+            @for pair in line.messages_per_op.windows(2) { line x1=(x(pair[0])) y1=(middle) x2=(x(pair[1])) y2=(middle) {} }
+            @for per_operation in &line.messages_per_op { circle cx=(x(*per_operation)) cy=(middle) r="3.5" {} }
+            text.tick x=(PLOT_RIGHT + 12) y=(y) { (values.join(", ")) }
         }
     }
 }
@@ -115,7 +119,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn systems_stand_by_what_their_largest_clusters_send() {
+    fn sorts_systems_by_traffic_at_the_largest_cluster_size() {
         let csv = "system,nodes,operations,messages\nmesh,5,100,900\nmesh,50,100,90000\none,5,100,400\none,50,50,200\n";
         let table = Table::from_csv(csv).expect("it is a table");
         let page = chart(&table).into_string();

@@ -43,19 +43,21 @@ pub mod cell {
 use netsplit_runtime::system::{Level, System};
 
 use crate::cluster::ProgramCluster;
+#[doc(hidden)]
+pub use crate::compat::in_comparison::*;
 use crate::pipeline::Trial;
 use crate::registry::Registry;
 use aggregate::Aggregate;
-use measure::Measure;
-use netsplit_campaign::NotRun;
-use netsplit_campaign::cell::{Cell, Draw, RunSize};
-use netsplit_campaign::jobs::{Halted, Jobs};
+use measure::Measurement;
+use netsplit_campaign::SweepError;
+use netsplit_campaign::cell::{Cell, RunParams, RunSize};
+use netsplit_campaign::jobs::{Jobs, JobsError};
 
 /// The workloads of registers.
-pub const REGISTERS: [&str; 3] = ["register", "retarget", "registers"];
+pub const REGISTER_WORKLOADS: [&str; 3] = ["register", "retarget", "registers"];
 
 /// The workload of lost writes.
-pub const SET: &str = "set";
+pub const SET_WORKLOAD: &str = "set";
 
 /// What is to be compared, over how many seeds.
 #[derive(Clone)]
@@ -78,11 +80,16 @@ pub struct Scope {
 /// and the set, as far as it serves them. Only a system that claims to be linearizable is asked to compare and set.
 pub fn workloads(system: &System, registry: &Registry) -> Vec<&'static str> {
     let is_linearizable = system.claims.iter().any(|claim| claim.level == Level::Linearizable);
-    let serves = |name: &&&str| registry.workload(name).is_ok_and(|workload| registry.served(workload, system).is_ok());
-    let registers = REGISTERS.iter().filter(|name| is_linearizable || **name != "register").find(|name| serves(name));
-    let both: Vec<&str> = registers.into_iter().chain([&SET].into_iter().filter(serves)).copied().collect();
-    if !both.is_empty() {
-        return both;
+    let is_supported =
+        |name: &&&str| registry.workload(name).is_ok_and(|workload| registry.check_supported(workload, system).is_ok());
+    let registers = REGISTER_WORKLOADS
+        .iter()
+        .filter(|name| is_linearizable || **name != "register")
+        .find(|name| is_supported(name));
+    let supported: Vec<&str> =
+        registers.into_iter().chain([&SET_WORKLOAD].into_iter().filter(is_supported)).copied().collect();
+    if !supported.is_empty() {
+        return supported;
     }
     // What is no shortener is measured by the workload that was made for it.
     registry.workload_for(system).map(|workload| workload.name).into_iter().collect()
@@ -93,7 +100,7 @@ impl Scope {
     pub fn cells(&self) -> Vec<Cell> {
         let mut cells = Vec::new();
         for system in &self.systems {
-            let workloads = workloads(system, &self.registry.of_runs(self.cluster_of(system.name)));
+            let workloads = workloads(system, &self.registry.with_optional_cluster(self.cluster_for(system.name)));
             for nemesis in &self.nemeses {
                 cells.extend(workloads.iter().map(|workload| Cell::new(system.name, workload, nemesis)));
             }
@@ -102,12 +109,12 @@ impl Scope {
     }
 
     /// The run of a cell with a seed.
-    pub fn draw(&self, cell: &Cell, seed: u64) -> Draw {
-        Draw { cell: cell.clone(), size: self.size, seed, cluster: self.cluster_of(&cell.system).cloned() }
+    pub fn run_params(&self, cell: &Cell, seed: u64) -> RunParams {
+        RunParams { cell: cell.clone(), size: self.size, seed, cluster: self.cluster_for(&cell.system).cloned() }
     }
 
     /// The programs of the system of this name, if it is the one that has some.
-    fn cluster_of(&self, system: &str) -> Option<&ProgramCluster> {
+    fn cluster_for(&self, system: &str) -> Option<&ProgramCluster> {
         self.cluster.as_ref().filter(|cluster| cluster.system().name == system)
     }
 
@@ -116,19 +123,19 @@ impl Scope {
         &self,
         cells: &[Cell],
         jobs: &Jobs<'_>,
-        take: impl Fn(&Trial) -> T + Sync,
-    ) -> Result<Vec<(Draw, T)>, Halted<NotRun>> {
-        let draws = cells.iter().flat_map(|cell| (0..self.seeds).map(|seed| self.draw(cell, seed)));
-        let draws: Vec<Draw> = draws.collect();
-        let taken = jobs.all(&draws, |draw| Ok(take(&draw.trial(&self.registry)?)))?;
-        Ok(draws.into_iter().zip(taken).collect())
+        extract: impl Fn(&Trial) -> T + Sync,
+    ) -> Result<Vec<(RunParams, T)>, JobsError<SweepError>> {
+        let runs = cells.iter().flat_map(|cell| (0..self.seeds).map(|seed| self.run_params(cell, seed)));
+        let runs: Vec<RunParams> = runs.collect();
+        let results = jobs.try_map(&runs, |params| Ok(extract(&params.run(&self.registry)?)))?;
+        Ok(runs.into_iter().zip(results).collect())
     }
 
     /// Runs some cells, and adds up what those of one system and one nemesis show.
-    pub fn measure(&self, cells: &[Cell], jobs: &Jobs<'_>) -> Result<Vec<Aggregate>, Halted<NotRun>> {
+    pub fn measure(&self, cells: &[Cell], jobs: &Jobs<'_>) -> Result<Vec<Aggregate>, JobsError<SweepError>> {
         let mut aggregates: Vec<Aggregate> = Vec::new();
-        for (Draw { cell, seed, .. }, measure) in self.run(cells, jobs, Measure::of)? {
-            let is_same = |known: &Aggregate| known.system == cell.system && known.nemesis == cell.nemesis;
+        for (RunParams { cell, seed, .. }, measure) in self.run(cells, jobs, Measurement::from_trial)? {
+            let is_same = |last: &Aggregate| last.system == cell.system && last.nemesis == cell.nemesis;
             if !aggregates.last().is_some_and(is_same) {
                 aggregates.push(Aggregate::new(&cell.system, &cell.nemesis));
             }

@@ -6,11 +6,13 @@ use maud::{Markup, html};
 use super::aggregate::Aggregate;
 use super::chart::charts;
 use super::choice;
-use super::describe::{COLUMNS, programs, report};
-use super::literature::{Compared, compared};
+use super::describe::{COLUMNS, data_table, report_path};
+use super::literature::{ExpectationResult, check_expectations};
 use super::messages;
+#[doc(hidden)]
+pub use crate::compat::in_comparison_page::*;
 use crate::registry::Registry;
-use crate::report::layout::{Page, TABLE_SCRIPT, coded};
+use crate::report::layout::{Page, TABLE_SCRIPT, render_inline_code};
 use netsplit_report::table::Table;
 use netsplit_report::table::sortable;
 
@@ -19,20 +21,20 @@ const STYLE: &str = concat!(include_str!("summary.css"), include_str!("page.css"
 pub const SCRIPT: &str = include_str!("page.js");
 
 /// The page that lists the analyses, which are written by hand.
-pub const ANALYSES: &str = "analyses/README.md";
+pub const ANALYSES_PATH: &str = "analyses/README.md";
 
 /// The whole page, without what larger clusters send.
 pub fn html(aggregates: &[Aggregate], command: &str, registry: &Registry) -> String {
-    html_with(aggregates, &Table::default(), command, registry)
+    html_with_messages(aggregates, &Table::default(), command, registry)
 }
 
 /// The whole page, with what larger clusters send, as [`messages`] measures it.
-pub fn html_with(aggregates: &[Aggregate], messages: &Table, command: &str, registry: &Registry) -> String {
-    html_beside(aggregates, messages, &Table::default(), false, command, registry)
+pub fn html_with_messages(aggregates: &[Aggregate], messages: &Table, command: &str, registry: &Registry) -> String {
+    html_with_servers(aggregates, messages, &Table::default(), false, command, registry)
 }
 
 /// The same, beside the table of real servers, and with a link to the analyses where its folder has them.
-pub fn html_beside(
+pub fn html_with_servers(
     aggregates: &[Aggregate],
     messages: &Table,
     servers: &Table,
@@ -58,17 +60,17 @@ pub fn html_beside(
         (messages::chart(messages))
         (crate::servers::describe::html(servers))
         @if has_analyses {
-            p { "The " a href=(ANALYSES) { "analyses" } " describe longer tests of recent server versions." }
+            p { "The " a href=(ANALYSES_PATH) { "analyses" } " describe longer tests of recent server versions." }
         }
         h2 #table { "Detailed results" }
         details {
             summary { "Every system under every fault family (" (aggregates.len()) " rows)" }
             (filters())
-            (rows(aggregates))
+            (results_table(aggregates))
         }
-        details #columns { summary { "Meaning of the columns" } (sortable::legend(COLUMNS)) }
+        details #columns { summary { "Meaning of the columns" } (sortable::render_legend(COLUMNS)) }
         h2 #literature { "Agreement with published results" }
-        ul { @for known in compared(&programs(aggregates)) { (literature(&known)) } }
+        ul { @for result in check_expectations(&data_table(aggregates)) { (expectation_item(&result)) } }
     };
     let page = Page { title: "netsplit matrix", style: STYLE, scripts: &[TABLE_SCRIPT, SCRIPT], may_ask: false };
     page.html(Some("wide"), &header, &main)
@@ -86,12 +88,12 @@ fn filters() -> Markup {
     }
 }
 
-fn rows(aggregates: &[Aggregate]) -> Markup {
+fn results_table(aggregates: &[Aggregate]) -> Markup {
     html! {
         div.scroll tabindex="0" role="group" aria-label="Detailed results" {
             table.numbers.sortable #comparison {
                 caption { "Every system under every fault family" }
-                thead { tr { (sortable::heads(COLUMNS)) th.words scope="col" { "Counterexample" } } }
+                thead { tr { (sortable::render_headings(COLUMNS)) th.words scope="col" { "Counterexample" } } }
                 tbody { @for aggregate in aggregates { (row(aggregate)) } }
             }
         }
@@ -99,18 +101,18 @@ fn rows(aggregates: &[Aggregate]) -> Markup {
 }
 
 /// What the literature says, and whether it is so here.
-pub fn literature(known: &Compared) -> Markup {
-    html! { li.bad[!known.is_met()] { (coded(&known.describe())) } }
+pub fn expectation_item(result: &ExpectationResult) -> Markup {
+    html! { li.bad[!result.is_met()] { (render_inline_code(&result.describe())) } }
 }
 
 /// A row of the table.
 pub fn row(aggregate: &Aggregate) -> Markup {
-    let is_broken = aggregate.is_broken();
-    let found = aggregate.first.as_ref().map_or("", |(_, _, signature)| &signature.anomaly);
+    let is_broken = aggregate.violates_claim();
+    let anomaly = aggregate.first.as_ref().map_or("", |(_, _, signature)| &signature.anomaly);
     html! {
         tr.culprit[is_broken] data-system=(aggregate.system) data-faults=(aggregate.nemesis) data-broken[is_broken] {
-            (sortable::cells(COLUMNS, aggregate, None))
-            td { @if let Some(counterexample) = aggregate.counterexample() { a href=(report(&counterexample)) { (found) } } @else if found.is_empty() { "–" } @else { (found) } }
+            (sortable::render_cells(COLUMNS, aggregate, None))
+            td { @if let Some(counterexample) = aggregate.counterexample_dir() { a href=(report_path(&counterexample)) { (anomaly) } } @else if anomaly.is_empty() { "–" } @else { (anomaly) } }
         }
     }
 }

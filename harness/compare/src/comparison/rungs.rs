@@ -1,11 +1,13 @@
 //! The strongest model that held in every one of several runs.
 
+#[doc(hidden)]
+pub use crate::compat::in_comparison_rungs::*;
 use netsplit_checker::Verdict;
 
 /// How a model fared. The order is that of what several runs show together: one broken run breaks it, one undecided run
 /// leaves it open.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Held {
+pub enum ModelStatus {
     /// Nothing could have refuted it.
     Vacuous,
     /// It was proven.
@@ -16,23 +18,23 @@ pub enum Held {
     Broken,
 }
 
-impl Held {
+impl ModelStatus {
     /// How a verdict leaves it.
-    pub fn of(verdict: &Verdict) -> Held {
+    pub fn from_verdict(verdict: &Verdict) -> ModelStatus {
         match verdict {
-            Verdict::Valid { vacuous: Some(_) } => Held::Vacuous,
-            Verdict::Valid { vacuous: None } => Held::Holds,
-            Verdict::Unknown(_) => Held::Unknown,
-            Verdict::Invalid(_) => Held::Broken,
+            Verdict::Valid { vacuous: Some(_) } => ModelStatus::Vacuous,
+            Verdict::Valid { vacuous: None } => ModelStatus::Holds,
+            Verdict::Unknown(_) => ModelStatus::Unknown,
+            Verdict::Invalid(_) => ModelStatus::Broken,
         }
     }
 }
 
 /// A model, and how it fared.
-pub type Rung = (String, Held);
+pub type ModelResult = (String, ModelStatus);
 
 /// The models that each imply the next; those after them, the guarantees of sessions, only stand side by side.
-const CHAIN: usize = 3;
+const CHAIN_LEN: usize = 3;
 
 /// All of them, as the ladder of models names them.
 const MODELS: [&str; 7] = [
@@ -47,65 +49,67 @@ const MODELS: [&str; 7] = [
 
 /// What several runs show of each model.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Rungs(Vec<Rung>);
+pub struct ModelResults(Vec<ModelResult>);
 
-impl Rungs {
+impl ModelResults {
     /// Takes a run in; nothing if it was not one of registers.
-    pub fn add(&mut self, run: &[Rung]) {
+    pub fn add(&mut self, run: &[ModelResult]) {
         if self.0.is_empty() {
             self.0 = run.to_vec();
         }
-        for ((_, held), (_, other)) in self.0.iter_mut().zip(run) {
-            *held = (*held).max(*other);
+        for ((_, status), (_, run_status)) in self.0.iter_mut().zip(run) {
+            *status = (*status).max(*run_status);
         }
     }
 
     /// How high the strongest is that held: 4 linearizable, 3 sequential, 2 causal, 1 a guarantee of sessions, 0 none;
     /// `None` if no run was one of registers.
-    pub fn height(&self) -> Option<u8> {
-        let (chain, sessions) = self.parts()?;
-        let first = chain.iter().position(|(_, held)| *held == Held::Holds);
-        let guaranteed = sessions.iter().any(|(_, held)| *held == Held::Holds);
-        Some(first.map_or(u8::from(guaranteed), |at| u8::try_from(CHAIN + 1 - at).expect("the chain is short")))
+    pub fn strongest_rank(&self) -> Option<u8> {
+        let (chain, sessions) = self.split_chain()?;
+        let strongest_index = chain.iter().position(|(_, status)| *status == ModelStatus::Holds);
+        let has_session_guarantee = sessions.iter().any(|(_, status)| *status == ModelStatus::Holds);
+        Some(strongest_index.map_or(u8::from(has_session_guarantee), |index| {
+            u8::try_from(CHAIN_LEN + 1 - index).expect("the chain is short")
+        }))
     }
 
     /// The strongest, and above it what was not decided: `causal (unknown: sequential)`.
     pub fn describe(&self) -> Option<String> {
-        let (chain, sessions) = self.parts()?;
-        let first = chain.iter().position(|(_, held)| *held == Held::Holds);
-        let named = |part: &[Rung], wanted: Held| {
-            let names = part.iter().filter(|(_, held)| *held == wanted).map(|(name, _)| name.as_str());
+        let (chain, sessions) = self.split_chain()?;
+        let strongest_index = chain.iter().position(|(_, status)| *status == ModelStatus::Holds);
+        let names_with_status = |models: &[ModelResult], expected: ModelStatus| {
+            let names = models.iter().filter(|(_, status)| *status == expected).map(|(name, _)| name.as_str());
             names.collect::<Vec<_>>().join(", ")
         };
-        let strongest = match first {
-            Some(at) => chain[at].0.clone(),
-            None => named(sessions, Held::Holds),
+        let strongest = match strongest_index {
+            Some(index) => chain[index].0.clone(),
+            None => names_with_status(sessions, ModelStatus::Holds),
         };
         let strongest = if strongest.is_empty() { "none".to_owned() } else { strongest };
-        let above = match first {
-            Some(at) => named(&chain[..at], Held::Unknown),
-            None => named(&self.0, Held::Unknown),
+        let undecided = match strongest_index {
+            Some(index) => names_with_status(&chain[..index], ModelStatus::Unknown),
+            None => names_with_status(&self.0, ModelStatus::Unknown),
         };
-        Some(if above.is_empty() { strongest } else { format!("{strongest} (unknown: {above})") })
+        Some(if undecided.is_empty() { strongest } else { format!("{strongest} (unknown: {undecided})") })
     }
 
-    /// Models that [`Rungs::describe`] describes like this; none where the text is empty.
-    pub fn described(text: &str) -> Rungs {
+    /// Models that [`ModelResults::describe`] describes like this; none where the text is empty.
+    pub fn parse(text: &str) -> ModelResults {
         if text.is_empty() {
-            return Rungs::default();
+            return ModelResults::default();
         }
         let (strongest, unknown) = text.split_once(" (unknown: ").unwrap_or((text, ""));
-        let names = |part: &str, name: &str| part.trim_end_matches(')').split(", ").any(|known| known == name);
-        let held = |name: &str| match (names(strongest, name), names(unknown, name)) {
-            (true, _) => Held::Holds,
-            (false, true) => Held::Unknown,
-            (false, false) => Held::Broken,
+        let list_contains = |list: &str, name: &str| list.trim_end_matches(')').split(", ").any(|entry| entry == name);
+        let status_of = |name: &str| match (list_contains(strongest, name), list_contains(unknown, name)) {
+            (true, _) => ModelStatus::Holds,
+            (false, true) => ModelStatus::Unknown,
+            (false, false) => ModelStatus::Broken,
         };
-        Rungs(MODELS.iter().map(|name| ((*name).to_owned(), held(name))).collect())
+        ModelResults(MODELS.iter().map(|name| ((*name).to_owned(), status_of(name))).collect())
     }
 
-    fn parts(&self) -> Option<(&[Rung], &[Rung])> {
-        self.0.split_at_checked(CHAIN)
+    fn split_chain(&self) -> Option<(&[ModelResult], &[ModelResult])> {
+        self.0.split_at_checked(CHAIN_LEN)
     }
 }
 
@@ -114,24 +118,24 @@ mod tests {
     use super::*;
 
     /// `h`olds, `v`acuous, `u`nknown or `b`roken, from linearizable down.
-    fn of(runs: &[&str]) -> Rungs {
-        let mut all = Rungs::default();
+    fn combine(runs: &[&str]) -> ModelResults {
+        let mut results = ModelResults::default();
         for run in runs {
-            let held = |c| match c {
-                'h' => Held::Holds,
-                'v' => Held::Vacuous,
-                'u' => Held::Unknown,
-                _ => Held::Broken,
+            let parse_status = |c| match c {
+                'h' => ModelStatus::Holds,
+                'v' => ModelStatus::Vacuous,
+                'u' => ModelStatus::Unknown,
+                _ => ModelStatus::Broken,
             };
             let names = ["linearizable", "sequential", "causal", "monotonic-reads", "read-your-writes"];
-            let run: Vec<_> = names.into_iter().map(str::to_owned).zip(run.chars().map(held)).collect();
-            all.add(&run);
+            let run: Vec<_> = names.into_iter().map(str::to_owned).zip(run.chars().map(parse_status)).collect();
+            results.add(&run);
         }
-        all
+        results
     }
 
     fn describe(runs: &[&str]) -> String {
-        of(runs).describe().expect("there are runs")
+        combine(runs).describe().expect("there are runs")
     }
 
     #[test]
@@ -144,11 +148,11 @@ mod tests {
     }
 
     #[test]
-    fn what_was_not_decided_is_told_and_never_counts_as_held() {
+    fn undecided_models_are_listed_and_never_count_as_held() {
         assert_eq!(describe(&["buhhh", "hhhhh"]), "causal (unknown: sequential)");
         assert_eq!(describe(&["bbuuu"]), "none (unknown: causal, monotonic-reads, read-your-writes)");
         assert_eq!(describe(&["vvvvv"]), "none");
-        assert_eq!(of(&["buuhh"]).height(), Some(1));
-        assert_eq!((Rungs::default().describe(), Rungs::default().height()), (None, None));
+        assert_eq!(combine(&["buuhh"]).strongest_rank(), Some(1));
+        assert_eq!((ModelResults::default().describe(), ModelResults::default().strongest_rank()), (None, None));
     }
 }

@@ -5,16 +5,16 @@ use std::time::Duration;
 use console::{measure_text_width, truncate_str};
 use maud::{Markup, html};
 
-use super::choice::grouped;
-use super::describe::ms;
-use super::measure::Share;
+use super::choice::format_thousands;
+use super::describe::to_ms;
+use super::measure::Ratio;
 use crate::costs::Downtime;
 use netsplit_report::table::Table;
 
 /// The width that [`Summary::terminal`] stays within.
 const TERMINAL_COLUMNS: usize = 80;
 
-/// The space that [`Table::plain`] leaves between columns.
+/// The space that [`Table::to_plain_text`] leaves between columns.
 const COLUMN_GAP: usize = 2;
 
 /// One cell of the table.
@@ -42,16 +42,16 @@ impl Entry {
     }
 
     /// Formats a count of anomalies exactly, as in `2 of 7,295`, so that rounding never hides one.
-    pub(crate) fn anomalies(Share { hits, all }: Share) -> Entry {
+    pub(crate) fn anomalies(Ratio { hits, all }: Ratio) -> Entry {
         if all == 0 {
             Entry::not_measured()
         } else {
-            Entry::new(format!("{} of {}", grouped(hits), grouped(all)), hits > 0)
+            Entry::new(format!("{} of {}", format_thousands(hits), format_thousands(all)), hits > 0)
         }
     }
 
     /// Formats a success rate. `0%` means no request and `100%` means every request.
-    pub(crate) fn availability(Share { hits, all }: Share) -> Entry {
+    pub(crate) fn availability(Ratio { hits, all }: Ratio) -> Entry {
         let percent = match hits {
             _ if all == 0 => return Entry::not_measured(),
             0 => 0,
@@ -66,7 +66,7 @@ impl Entry {
     }
 
     pub(crate) fn latency(p50: Option<Duration>, p99: Option<Duration>) -> Entry {
-        let format = |(p50, p99)| Entry::plain(format!("{:.0} / {:.0} ms", ms(p50), ms(p99)));
+        let format = |(p50, p99)| Entry::plain(format!("{:.0} / {:.0} ms", to_ms(p50), to_ms(p99)));
         p50.zip(p99).map_or_else(Entry::not_measured, format)
     }
 }
@@ -107,7 +107,7 @@ impl Summary {
 
     /// Returns the table with one column per system.
     pub(crate) fn by_metric(&self) -> Table {
-        self.table_of(&self.systems)
+        self.table_for(&self.systems)
     }
 
     /// Returns the table with one row per system. `heading` names the first column.
@@ -119,7 +119,7 @@ impl Summary {
         Table { head: head.map(str::to_owned).collect(), rows: self.systems.iter().map(row).collect() }
     }
 
-    fn table_of(&self, systems: &[(String, Vec<Entry>)]) -> Table {
+    fn table_for(&self, systems: &[(String, Vec<Entry>)]) -> Table {
         let row = |(index, (metric, _)): (usize, &(&str, &str))| {
             let cells = systems.iter().map(|(_, entries)| entries[index].text.clone());
             std::iter::once((*metric).to_owned()).chain(cells).collect()
@@ -133,21 +133,21 @@ impl Summary {
     /// Formats the table for 80 columns. Systems that do not fit continue in another block below.
     pub fn terminal(&self) -> String {
         let label_width = self.metrics.iter().map(|(name, _)| measure_text_width(name)).max().unwrap_or(0);
-        let room = TERMINAL_COLUMNS - label_width;
+        let available_width = TERMINAL_COLUMNS - label_width;
         let mut blocks: Vec<Vec<(String, Vec<Entry>)>> = Vec::new();
-        let mut used = room;
+        let mut used_width = available_width;
         for (name, entries) in &self.systems {
-            let name = truncate_str(name, room - COLUMN_GAP, "…").into_owned();
+            let name = truncate_str(name, available_width - COLUMN_GAP, "…").into_owned();
             let texts = entries.iter().map(|entry| &entry.text).chain([&name]);
             let width = COLUMN_GAP + texts.map(|text| measure_text_width(text)).max().unwrap_or(0);
-            if used + width > room {
+            if used_width + width > available_width {
                 blocks.push(Vec::new());
-                used = 0;
+                used_width = 0;
             }
-            used += width;
+            used_width += width;
             blocks.last_mut().expect("the first system starts a block").push((name, entries.clone()));
         }
-        blocks.iter().map(|block| self.table_of(block).plain()).collect::<Vec<_>>().join("\n")
+        blocks.iter().map(|block| self.table_for(block).to_plain_text()).collect::<Vec<_>>().join("\n")
     }
 
     /// Renders a table for wide screens, and one card per system for narrow screens. The page must include `summary.css`.
@@ -194,11 +194,11 @@ mod tests {
 
     #[test]
     fn rounding_hides_neither_a_success_nor_a_failure() {
-        let availability = |hits| Entry::availability(Share { hits, all: 1000 });
+        let availability = |hits| Entry::availability(Ratio { hits, all: 1000 });
         assert_eq!([0, 1, 999, 1000].map(|hits| availability(hits).text), ["0%", "1%", "99%", "100%"]);
         assert!(availability(0).is_weakness && !availability(1000).is_weakness);
-        assert_eq!(Entry::availability(Share::default()), Entry::not_measured());
-        assert_eq!(Entry::anomalies(Share { hits: 2, all: 7295 }), Entry::new("2 of 7,295", true));
+        assert_eq!(Entry::availability(Ratio::default()), Entry::not_measured());
+        assert_eq!(Entry::anomalies(Ratio { hits: 2, all: 7295 }), Entry::new("2 of 7,295", true));
     }
 
     #[test]

@@ -1,26 +1,26 @@
 //! A cache without invalidation returns stale reads.
 
-use super::lesson::{Answers, Difference, Lesson, Question, Take};
+use super::lesson::{ChoiceSource, Lesson, Question, Scenario, Variation};
 
 pub(super) const LESSON: Lesson = Lesson {
     name: "cache",
     title: "Caching and stale reads",
     teaser: "No machine fails and no message is lost, yet Ann keeps getting an outdated answer.",
-    before: &[
+    introduction: &[
         "This system stores one fact: what is for lunch. The value is kept in Redis, a shared database. Two servers, n1 and n2, handle requests in front of Redis. Each server is called a *node*. Ann and Ben are *clients*. A client sends a *read* to get the value, or a *write* to change it.",
         "Querying Redis takes time, so n1 keeps a copy of the value and answers later reads from that copy. The copy is called a *cache*.",
     ],
     plan: include_str!("plans/cache.json"),
-    from_ms: 450,
-    places: &[("Ann", 22, 12), ("Ben", 78, 12), ("n1", 22, 50), ("n2", 78, 50), ("Redis", 50, 87)],
-    shows_heard: true,
+    start_ms: 450,
+    host_positions: &[("Ann", 22, 12), ("Ben", 78, 12), ("n1", 22, 50), ("n2", 78, 50), ("Redis", 50, 87)],
+    shows_last_received: true,
     clients: &["Ann", "Ben"],
-    takes: &[
-        Take {
+    scenarios: &[
+        Scenario {
             name: "cache",
             label: "Original run",
-            difference: Difference::None,
-            begins: "Redis stores soup. Ann and Ben have not sent any requests yet.",
+            variation: Variation::None,
+            opening_text: "Redis stores soup. Ann and Ben have not sent any requests yet.",
             notes: &[
                 (
                     "n1 answers Ann: soup.",
@@ -33,28 +33,28 @@ pub(super) const LESSON: Lesson = Lesson {
                 ),
             ],
             questions: &[Question {
-                after: "n2 acknowledges Ben’s write.",
-                asks: "Ann is about to read from n1 again. Which value will she get?",
-                answers: Answers::NextRead,
-                then: "The last value that n1 saw was soup.",
+                after_event: "n2 acknowledges Ben’s write.",
+                prompt: "Ann is about to read from n1 again. Which value will she get?",
+                choice_source: ChoiceSource::NextRead,
+                follow_up: "The last value that n1 saw was soup.",
             }],
         },
-        Take {
+        Scenario {
             name: "cache-ask",
             label: "n1 has no cache",
-            difference: Difference::System("redis"),
-            begins: "In this run, n1 has no cache and queries Redis for every read.",
+            variation: Variation::System("redis"),
+            opening_text: "In this run, n1 has no cache and queries Redis for every read.",
             notes: &[(
                 "n1 answers Ann: pizza.",
                 "Without a cache, reads cannot be stale. However, every read now needs a round trip to Redis.",
             )],
             questions: &[],
         },
-        Take {
+        Scenario {
             name: "cache-told",
             label: "Each write also updates the other caches",
-            difference: Difference::System("redis-cache"),
-            begins: "In this run, the node that handles a write sends the new value to the other nodes.",
+            variation: Variation::System("redis-cache"),
+            opening_text: "In this run, the node that handles a write sends the new value to the other nodes.",
             notes: &[
                 (
                     "Redis, n1 and n2 replace soup with pizza.",
@@ -68,10 +68,10 @@ pub(super) const LESSON: Lesson = Lesson {
             questions: &[],
         },
     ],
-    idea: &[
+    key_points: &[
         "A cache needs a way to drop outdated values. With *cache invalidation*, the cache is notified when a value changes. With a *time to live* (TTL), each cached value expires after a fixed time. The safest designs use both.",
         "The TTL limits how stale a read can be. If reads must never be stale, every read has to go to the database.",
         "The internet’s Domain Name System (DNS) uses TTLs. Each DNS response says how many seconds it may be cached.",
     ],
-    ..Lesson::OF_LUNCH
+    ..Lesson::DEFAULT
 };

@@ -4,42 +4,45 @@ use netsplit_checker::Operation;
 
 use super::events::Event;
 use super::lesson::Lesson;
-use super::playback::{Held, View, ms};
+use super::playback::{HostView, StoredValue, to_millis};
 use crate::report::flights::{Flight, host};
-use crate::report::story::Story;
+use crate::report::story::ReportContext;
 use crate::report::words;
 
 /// The result of a read that finds no value.
 const NO_LUNCH: &str = "there is no lunch";
 
 /// The name of the client that a process belongs to: one that got no answer goes on as a new process.
-pub(super) fn name(lesson: &Lesson, story: &Story<'_>, process: u64) -> &'static str {
-    let scripts = story.case.scripts.len().max(1) as u64;
-    let at = usize::try_from(process % scripts).unwrap_or_default();
-    lesson.clients[at.min(lesson.clients.len() - 1)]
+pub(super) fn client_name(lesson: &Lesson, run: &ReportContext<'_>, process: u64) -> &'static str {
+    let script_count = run.case.scripts.len().max(1) as u64;
+    let client_index = usize::try_from(process % script_count).unwrap_or_default();
+    lesson.clients[client_index.min(lesson.clients.len() - 1)]
 }
 
 /// The operation that is asked or answered with this message.
-pub(super) fn asked_with<'s, 'a>(story: &'s Story<'a>, flight: &Flight<'_>) -> Option<&'s Operation<'a>> {
-    let ends = [host(story, flight.from), host(story, flight.to)];
-    story.operations.iter().rev().find(|operation| {
+pub(super) fn operation_for_message<'s, 'a>(
+    run: &'s ReportContext<'a>,
+    flight: &Flight<'_>,
+) -> Option<&'s Operation<'a>> {
+    let endpoints = [host(run, flight.from), host(run, flight.to)];
+    run.operations.iter().rev().find(|operation| {
         let node = operation.invocation.node.as_deref();
-        operation.invocation.time <= flight.sent && node.is_some_and(|node| ends.contains(&node))
+        operation.invocation.time <= flight.sent && node.is_some_and(|node| endpoints.contains(&node))
     })
 }
 
 /// What a message says to a node, or to a client: a value, or a word.
-pub(super) fn says(lesson: &Lesson, operation: &Operation<'_>, is_asking: bool) -> (Option<usize>, String) {
+pub(super) fn message_label(lesson: &Lesson, operation: &Operation<'_>, is_request: bool) -> (Option<usize>, String) {
     let word = |word: &str| (None, word.to_owned());
-    match (operation.f(), words::class(operation)) {
-        ("read", _) if is_asking => word("read"),
-        ("delete", _) if is_asking => word("delete"),
-        ("swap", _) if is_asking => word("swap"),
-        _ if is_asking => (lesson.value_in(&words::asked(operation)), String::new()),
-        ("read", "ok") => match answered(lesson, operation).as_slice() {
+    match (operation.f(), words::outcome_class(operation)) {
+        ("read", _) if is_request => word("read"),
+        ("delete", _) if is_request => word("delete"),
+        ("swap", _) if is_request => word("swap"),
+        _ if is_request => (lesson.last_value_in(&words::format_request(operation)), String::new()),
+        ("read", "ok") => match response_values(lesson, operation).as_slice() {
             [] => word("nothing"),
-            [one] => (Some(one.value), String::new()),
-            many => word(&many.iter().map(|held| lesson.values[held.value]).collect::<Vec<&str>>().join(", ")),
+            [single_value] => (Some(single_value.value), String::new()),
+            values => word(&values.iter().map(|held| lesson.values[held.value]).collect::<Vec<&str>>().join(", ")),
         },
         (_, "ok") => word("ok"),
         (_, "fail") => word("error"),
@@ -47,72 +50,73 @@ pub(super) fn says(lesson: &Lesson, operation: &Operation<'_>, is_asking: bool) 
     }
 }
 
-fn answered(lesson: &Lesson, operation: &Operation<'_>) -> Vec<Held> {
-    lesson.answered(&words::answer(operation).unwrap_or_default())
+fn response_values(lesson: &Lesson, operation: &Operation<'_>) -> Vec<StoredValue> {
+    lesson.parse_response(&words::format_response(operation).unwrap_or_default())
 }
 
 /// That it is asked, and how it is answered.
-pub(super) fn events(lesson: &Lesson, story: &Story<'_>, operation: &Operation<'_>) -> Vec<Event> {
-    let client = name(lesson, story, operation.process());
+pub(super) fn operation_events(lesson: &Lesson, run: &ReportContext<'_>, operation: &Operation<'_>) -> Vec<Event> {
+    let client = client_name(lesson, run, operation.process());
     let node = operation.invocation.node.as_deref().unwrap_or_default();
-    let value = lesson.value_in(&words::asked(operation)).map(|value| lesson.values[value]);
-    let asks = match (operation.f(), value) {
-        ("read", _) => format!("{client} sends a read to {node}: {}?", lesson.question),
+    let value = lesson.last_value_in(&words::format_request(operation)).map(|value| lesson.values[value]);
+    let request_sentence = match (operation.f(), value) {
+        ("read", _) => format!("{client} sends a read to {node}: {}?", lesson.read_question),
         ("delete", _) => format!("{client} tells {node} to delete the lunch."),
         ("swap", _) => format!("{client} sends a transaction to {node}: swap the two days."),
         (_, Some(value)) => format!("{client} sends a write to {node}: lunch is {value}."),
         (f, None) => format!("{client} asks {node} to {f}."),
     };
-    let asked = Event::new(ms(operation.invocation.time), asks);
-    let Some(end) = operation.completion else { return vec![asked] };
-    let request = match operation.f() {
+    let request_event = Event::new(to_millis(operation.invocation.time), request_sentence);
+    let Some(completion) = operation.completion else { return vec![request_event] };
+    let request_kind = match operation.f() {
         "swap" => "transaction",
         f @ ("read" | "delete") => f,
         _ => "write",
     };
-    let says = match (operation.f(), words::class(operation)) {
-        ("read", "ok") => match answered(lesson, operation).as_slice() {
+    let response_sentence = match (operation.f(), words::outcome_class(operation)) {
+        ("read", "ok") => match response_values(lesson, operation).as_slice() {
             [] => format!("{node} answers {client}: {NO_LUNCH}."),
-            held => format!("{node} answers {client}: {}.", lesson.in_words(held)),
+            held => format!("{node} answers {client}: {}.", lesson.format_values(held)),
         },
-        (_, "ok") => format!("{node} acknowledges {client}’s {request}."),
-        (_, "fail") => format!("{node} rejects {client}’s {request}."),
-        _ => format!("{client} does not learn whether the {request} succeeded."),
+        (_, "ok") => format!("{node} acknowledges {client}’s {request_kind}."),
+        (_, "fail") => format!("{node} rejects {client}’s {request_kind}."),
+        _ => format!("{client} does not learn whether the {request_kind} succeeded."),
     };
-    let is_read = operation.f() == "read" && words::class(operation) == "ok";
-    let read = is_read.then(|| answered(lesson, operation).iter().map(|held| held.value).collect());
-    vec![asked, Event { at: ms(end.time), says, read }]
+    let is_read = operation.f() == "read" && words::outcome_class(operation) == "ok";
+    let read_values = is_read.then(|| response_values(lesson, operation).iter().map(|held| held.value).collect());
+    vec![request_event, Event { at: to_millis(completion.time), says: response_sentence, read: read_values }]
 }
 
 /// What each client does and is told, from when on.
-pub(super) fn views(lesson: &Lesson, story: &Story<'_>) -> Vec<(String, Vec<(u64, View)>)> {
-    let of = |client: &&'static str| {
-        let own = story.operations.iter().filter(|operation| name(lesson, story, operation.process()) == *client);
-        ((*client).to_owned(), own.flat_map(|operation| view(lesson, operation)).collect())
+pub(super) fn client_views(lesson: &Lesson, run: &ReportContext<'_>) -> Vec<(String, Vec<(u64, HostView)>)> {
+    let views_of_client = |client: &&'static str| {
+        let client_ops =
+            run.operations.iter().filter(|operation| client_name(lesson, run, operation.process()) == *client);
+        ((*client).to_owned(), client_ops.flat_map(|operation| operation_views(lesson, operation)).collect())
     };
-    lesson.clients.iter().map(of).collect()
+    lesson.clients.iter().map(views_of_client).collect()
 }
 
-fn view(lesson: &Lesson, operation: &Operation<'_>) -> Vec<(u64, View)> {
-    let view = |role: &str, holds| View { role: role.to_owned(), holds, ..View::default() };
-    let value = lesson.value_in(&words::asked(operation));
-    let value = value.map(|value| Held { value, ..Held::default() }).into_iter().collect();
-    let asks = match operation.f() {
-        "read" => view("reads", value),
-        "delete" => view("deletes lunch", value),
-        "swap" => view("swaps two days", value),
-        _ => view("writes", value),
+fn operation_views(lesson: &Lesson, operation: &Operation<'_>) -> Vec<(u64, HostView)> {
+    let make_view = |role: &str, holds| HostView { role: role.to_owned(), holds, ..HostView::default() };
+    let value = lesson.last_value_in(&words::format_request(operation));
+    let value = value.map(|value| StoredValue { value, ..StoredValue::default() }).into_iter().collect();
+    let request_view = match operation.f() {
+        "read" => make_view("reads", value),
+        "delete" => make_view("deletes lunch", value),
+        "swap" => make_view("swaps two days", value),
+        _ => make_view("writes", value),
     };
-    let asked = (ms(operation.invocation.time), asks);
-    let Some(end) = operation.completion else { return vec![asked] };
-    let outcome_view = match (operation.f(), words::class(operation)) {
-        ("read", "ok") => match answered(lesson, operation) {
-            nothing if nothing.is_empty() => view("got no lunch", nothing),
-            values => view("got", values),
+    let timed_request_view = (to_millis(operation.invocation.time), request_view);
+    let Some(completion) = operation.completion else { return vec![timed_request_view] };
+    let outcome_view = match (operation.f(), words::outcome_class(operation)) {
+        ("read", "ok") => match response_values(lesson, operation) {
+            no_values if no_values.is_empty() => make_view("got no lunch", no_values),
+            values => make_view("got", values),
         },
-        (_, "ok") => view("acknowledged", Vec::new()),
-        (_, "fail") => view("rejected", Vec::new()),
-        _ => view("result unknown", Vec::new()),
+        (_, "ok") => make_view("acknowledged", Vec::new()),
+        (_, "fail") => make_view("rejected", Vec::new()),
+        _ => make_view("result unknown", Vec::new()),
     };
-    vec![asked, (ms(end.time), outcome_view)]
+    vec![timed_request_view, (to_millis(completion.time), outcome_view)]
 }

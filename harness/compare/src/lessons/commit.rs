@@ -1,23 +1,23 @@
 //! A two-phase commit participant that aborts on a timeout breaks atomicity.
 
-use super::lesson::{Answers, Difference, Lesson, Question, Take};
+use super::lesson::{ChoiceSource, Lesson, Question, Scenario, Variation};
 
 pub(super) const LESSON: Lesson = Lesson {
     name: "commit",
     title: "Two-phase commit and timeouts",
     teaser: "A node agrees to its part of a transaction and then loses contact. How long must it wait?",
-    before: &[
+    introduction: &[
         "n2 stores Monday’s lunch, and n3 stores Tuesday’s lunch. Ann wants to swap them. A group of changes like this is called a *transaction*. A transaction must be *atomic*: either both nodes make their change, or neither does.",
         "In *two-phase commit*, n1 is the *coordinator*, and n2 and n3 are *participants*. First, the coordinator asks each participant to *prepare*. A participant that votes yes guarantees that it can make its change. If both vote yes, the coordinator tells them to *commit*, which applies the changes. Otherwise it tells them to *abort*, which discards the changes.",
     ],
     plan: include_str!("plans/commit.json"),
-    from_ms: 3300,
-    places: &[("Ann", 22, 12), ("Ben", 78, 12), ("n1", 22, 50), ("n2", 22, 87), ("n3", 78, 68)],
+    start_ms: 3300,
+    host_positions: &[("Ann", 22, 12), ("Ben", 78, 12), ("n1", 22, 50), ("n2", 22, 87), ("n3", 78, 68)],
     clients: &["Ann", "Ben"],
     links: &[("xlUVNw", "Monday"), ("NkQ7mQ", "Tuesday")],
     values: &["soup", "pizza", "salad"],
-    question: "what is for lunch on both days",
-    messages: &[
+    read_question: "what is for lunch on both days",
+    message_labels: &[
         // a transaction that only reads has nothing to prepare
         ("number 2 nothing nothing", ""),
         ("prepare ", "prepare"),
@@ -25,13 +25,13 @@ pub(super) const LESSON: Lesson = Lesson {
         ("pre commit", "pre-commit"),
         ("number 1 yes", "commit"),
     ],
-    logged: &[("which is silent: Abort", "times out and aborts the transaction on its own")],
-    takes: &[
-        Take {
+    log_descriptions: &[("which is silent: Abort", "times out and aborts the transaction on its own")],
+    scenarios: &[
+        Scenario {
             name: "commit",
             label: "Original run",
-            difference: Difference::None,
-            begins: "Monday’s lunch is pizza, and Tuesday’s lunch is salad.",
+            variation: Variation::None,
+            opening_text: "Monday’s lunch is pizza, and Tuesday’s lunch is salad.",
             notes: &[
                 (
                     "n1 tells n2 and n3: prepare.",
@@ -55,9 +55,9 @@ pub(super) const LESSON: Lesson = Lesson {
                 ),
             ],
             questions: &[Question {
-                after: "n1 acknowledges Ann’s transaction.",
-                asks: "n3 still has not heard from the coordinator. May it abort and leave Tuesday unchanged?",
-                answers: Answers::Said(&[
+                after_event: "n1 acknowledges Ann’s transaction.",
+                prompt: "n3 still has not heard from the coordinator. May it abort and leave Tuesday unchanged?",
+                choice_source: ChoiceSource::Fixed(&[
                     (
                         "No, it must wait",
                         "The coordinator may already have decided to commit. Here it has, and n2 has changed Monday.",
@@ -71,14 +71,14 @@ pub(super) const LESSON: Lesson = Lesson {
                         "n3 does not know how n2 voted. If n2 had voted no, the coordinator would have aborted.",
                     ),
                 ]),
-                then: "The next steps show what n3 does in this run.",
+                follow_up: "The next steps show what n3 does in this run.",
             }],
         },
-        Take {
+        Scenario {
             name: "commit-wait",
             label: "n3 waits for the decision",
-            difference: Difference::System("two-phase-commit"),
-            begins: "In this run, n3 waits for the coordinator’s decision, however long that takes.",
+            variation: Variation::System("two-phase-commit"),
+            opening_text: "In this run, n3 waits for the coordinator’s decision, however long that takes.",
             notes: &[
                 (
                     "n3 replaces salad with pizza for Tuesday.",
@@ -91,11 +91,11 @@ pub(super) const LESSON: Lesson = Lesson {
             ],
             questions: &[],
         },
-        Take {
+        Scenario {
             name: "commit-three",
             label: "The nodes use three-phase commit",
-            difference: Difference::System("three-phase-commit"),
-            begins: "This run uses three-phase commit, which adds a phase so that participants do not have to wait.",
+            variation: Variation::System("three-phase-commit"),
+            opening_text: "This run uses three-phase commit, which adds a phase so that participants do not have to wait.",
             notes: &[
                 (
                     "n1 tells n2: pre-commit.",
@@ -113,10 +113,10 @@ pub(super) const LESSON: Lesson = Lesson {
             questions: &[],
         },
     ],
-    idea: &[
+    key_points: &[
         "A participant that has voted yes cannot change its vote. It must wait for the coordinator’s decision.",
         "Two-phase commit is therefore a *blocking* protocol. Locked data stays unavailable until the coordinator is reachable again.",
         "A replicated coordinator makes blocking less likely. In Google’s Spanner, the coordinator is a group of nodes that run a consensus algorithm similar to Raft.",
     ],
-    ..Lesson::OF_LUNCH
+    ..Lesson::DEFAULT
 };

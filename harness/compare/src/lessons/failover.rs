@@ -1,24 +1,24 @@
 //! A failover loses an acknowledged write.
 
-use super::lesson::{Answers, Difference, Lesson, Question, Take};
+use super::lesson::{ChoiceSource, Lesson, Question, Scenario, Variation};
 
 pub(super) const LESSON: Lesson = Lesson {
     name: "failover",
     title: "Failover and lost writes",
     teaser: "The system confirms Ann’s write and then loses it, although no machine fails.",
-    before: &[
+    introduction: &[
         "Three nodes store what is for lunch. n1 is the *primary*, which handles all writes. n2 and n3 are *replicas*. The primary sends them a copy of each write, so that the data survives if the primary crashes.",
         "The primary *acknowledges* a write by telling the client that the write succeeded. To keep writes fast, n1 acknowledges each write immediately, without waiting for the replicas.",
     ],
     plan: include_str!("plans/failover.json"),
-    from_ms: 600,
-    places: &[("Ann", 22, 12), ("n1", 22, 60), ("n2", 78, 42), ("n3", 78, 84)],
-    takes: &[
-        Take {
+    start_ms: 600,
+    host_positions: &[("Ann", 22, 12), ("n1", 22, 60), ("n2", 78, 42), ("n3", 78, 84)],
+    scenarios: &[
+        Scenario {
             name: "failover",
             label: "Original run",
-            difference: Difference::None,
-            begins: "All three nodes store soup.",
+            variation: Variation::None,
+            opening_text: "All three nodes store soup.",
             notes: &[
                 (
                     "A partition begins: n1 cannot reach n2 and n3.",
@@ -44,24 +44,24 @@ pub(super) const LESSON: Lesson = Lesson {
             ],
             questions: &[
                 Question {
-                    after: "n1 acknowledges Ann’s write.",
-                    asks: "Which node stores pizza now?",
-                    answers: Answers::Holder("pizza"),
-                    then: "The partition blocked the messages to both replicas. The acknowledgment only meant that n1 had stored the write.",
+                    after_event: "n1 acknowledges Ann’s write.",
+                    prompt: "Which node stores pizza now?",
+                    choice_source: ChoiceSource::NodeStoring("pizza"),
+                    follow_up: "The partition blocked the messages to both replicas. The acknowledgment only meant that n1 had stored the write.",
                 },
                 Question {
-                    after: "The partition heals.",
-                    asks: "There are now two primaries, a situation called split brain. One stores pizza and the other stores soup. Which value will Ann read at the end?",
-                    answers: Answers::NextRead,
-                    then: "The next steps show why.",
+                    after_event: "The partition heals.",
+                    prompt: "There are now two primaries, a situation called split brain. One stores pizza and the other stores soup. Which value will Ann read at the end?",
+                    choice_source: ChoiceSource::NextRead,
+                    follow_up: "The next steps show why.",
                 },
             ],
         },
-        Take {
+        Scenario {
             name: "failover-sooner",
             label: "The partition heals sooner",
-            difference: Difference::FaultLasts(600),
-            begins: "In this run, the partition heals before the replicas start a failover.",
+            variation: Variation::FaultDurationMs(600),
+            opening_text: "In this run, the partition heals before the replicas start a failover.",
             notes: &[
                 (
                     "n2 and n3 replace soup with pizza.",
@@ -74,11 +74,11 @@ pub(super) const LESSON: Lesson = Lesson {
             ],
             questions: &[],
         },
-        Take {
+        Scenario {
             name: "failover-wait",
             label: "n1 waits for a majority before acknowledging",
-            difference: Difference::System("redis-wait"),
-            begins: "In this run, n1 acknowledges a write only after a majority of the nodes has stored it.",
+            variation: Variation::System("redis-wait"),
+            opening_text: "In this run, n1 acknowledges a write only after a majority of the nodes has stored it.",
             notes: &[
                 (
                     "Ann does not learn whether the write succeeded.",
@@ -92,10 +92,10 @@ pub(super) const LESSON: Lesson = Lesson {
             questions: &[],
         },
     ],
-    idea: &[
+    key_points: &[
         "An acknowledged write is only as safe as the copies that exist when it is acknowledged.",
         "Acknowledging a write before the replicas have it is called *asynchronous replication*. Many databases use it by default because it is fast.",
         "Waiting for replicas is called *synchronous replication*, and it makes every write slower. During a partition, nodes that cannot reach a majority cannot acknowledge any writes.",
     ],
-    ..Lesson::OF_LUNCH
+    ..Lesson::DEFAULT
 };

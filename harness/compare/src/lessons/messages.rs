@@ -4,13 +4,13 @@ use serde::Serialize;
 
 use super::clients;
 use super::lesson::Lesson;
-use super::playback::{called, ms};
+use super::playback::{display_name, to_millis};
 use crate::plan::CLIENTS;
-use crate::report::flights::{self, Fate, Flight, host};
-use crate::report::story::Story;
+use crate::report::flights::{self, DeliveryOutcome, Flight, host};
+use crate::report::story::ReportContext;
 
 /// How often a link was followed is counted in all of these systems, and part of no lesson.
-const COUNTS: [&str; 2] = ["INCR redirects:", "redirects after"];
+const REDIRECT_COUNTER_PATTERNS: [&str; 2] = ["INCR redirects:", "redirects after"];
 
 /// A message under way.
 #[derive(Clone, Debug, Serialize)]
@@ -30,24 +30,25 @@ pub(super) struct Message {
 }
 
 impl Message {
-    pub(super) fn of(lesson: &Lesson, story: &Story<'_>, flight: &Flight<'_>) -> Message {
-        let [from, to] = [flight.from, flight.to].map(|end| host(story, end));
-        let is_client = [from, to].contains(&CLIENTS);
-        let asked = clients::asked_with(story, flight).filter(|_| is_client);
-        let client = asked.map_or(lesson.clients[0], |operation| clients::name(lesson, story, operation.process()));
-        let name = |host| if host == CLIENTS { client.to_owned() } else { called(host) };
-        let (value, word) = match asked {
-            Some(operation) => clients::says(lesson, operation, from == CLIENTS),
-            None => said_between_nodes(lesson, &flight.text()),
+    pub(super) fn from_flight(lesson: &Lesson, run: &ReportContext<'_>, flight: &Flight<'_>) -> Message {
+        let [from, to] = [flight.from, flight.to].map(|endpoint| host(run, endpoint));
+        let involves_client = [from, to].contains(&CLIENTS);
+        let client_operation = clients::operation_for_message(run, flight).filter(|_| involves_client);
+        let client = client_operation
+            .map_or(lesson.clients[0], |operation| clients::client_name(lesson, run, operation.process()));
+        let endpoint_name = |host| if host == CLIENTS { client.to_owned() } else { display_name(host) };
+        let (value, word) = match client_operation {
+            Some(operation) => clients::message_label(lesson, operation, from == CLIENTS),
+            None => node_message_label(lesson, &flight.text()),
         };
-        let takes = flights::latency(story, flight.from, flight.to);
+        let latency = flights::latency(run, flight.from, flight.to);
         Message {
-            from: name(from),
-            to: name(to),
-            sent: ms(flight.sent),
-            ends: ms(flight.arrived().unwrap_or(flight.sent + takes)),
-            takes: ms(takes),
-            lost: matches!(flight.fate, Fate::Lost),
+            from: endpoint_name(from),
+            to: endpoint_name(to),
+            sent: to_millis(flight.sent),
+            ends: to_millis(flight.arrived().unwrap_or(flight.sent + latency)),
+            takes: to_millis(latency),
+            lost: matches!(flight.fate, DeliveryOutcome::Lost),
             value,
             word,
         }
@@ -55,43 +56,56 @@ impl Message {
 }
 
 /// The messages about what the lesson is about, with the answers to them, and what clients ask and are told.
-pub(super) fn shown<'a>(lesson: &Lesson, story: &Story<'a>, from: u64, to: u64) -> Vec<Flight<'a>> {
-    let mut all = flights::of(story, |_, _| true);
-    all.retain(|flight| !flight.is_opening());
-    let is_about: Vec<bool> = all.iter().map(|flight| is_about(lesson, story, flight)).collect();
-    let answers = |asked: &Flight<'_>| {
-        let arrived = asked.arrived().filter(|_| !asked.text().starts_with('→'))?;
-        all.iter().position(|flight| {
-            let is_back = flight.from == asked.to && flight.to == asked.from;
-            is_back && flight.connection.0 == asked.connection.0 && flight.sent >= arrived
+pub(super) fn visible_flights<'a>(
+    lesson: &Lesson,
+    run: &ReportContext<'a>,
+    start_ms: u64,
+    end_ms: u64,
+) -> Vec<Flight<'a>> {
+    let mut all_flights = flights::collect(run, |_, _| true);
+    all_flights.retain(|flight| !flight.is_opening());
+    let relevance_flags: Vec<bool> = all_flights.iter().map(|flight| is_relevant(lesson, run, flight)).collect();
+    let replies = |request: &Flight<'_>| {
+        let arrival_time = request.arrived().filter(|_| !request.text().starts_with('→'))?;
+        all_flights.iter().position(|flight| {
+            let is_reverse_direction = flight.from == request.to && flight.to == request.from;
+            is_reverse_direction && flight.connection.0 == request.connection.0 && flight.sent >= arrival_time
         })
     };
-    let answers: Vec<usize> =
-        all.iter().zip(&is_about).filter(|(_, is)| **is).filter_map(|(flight, _)| answers(flight)).collect();
+    let replies: Vec<usize> = all_flights
+        .iter()
+        .zip(&relevance_flags)
+        .filter(|(_, flag)| **flag)
+        .filter_map(|(flight, _)| replies(flight))
+        .collect();
     // what nodes say once the last answer has left is no part of it
-    let is_to_client = |flight: &Flight<'_>| host(story, flight.to) == CLIENTS;
-    let answers_sent = all.iter().filter(|flight| is_to_client(flight) && ms(flight.sent) <= to);
-    let last = answers_sent.map(|flight| flight.sent).max().unwrap_or_default();
-    let is_seen = |at: usize| {
-        let flight = &all[at];
-        let is_in_time = flight.sent < last || (flight.sent == last && is_to_client(flight));
-        (is_about[at] || answers.contains(&at)) && is_in_time && ms(flight.arrived().unwrap_or(flight.sent)) >= from
+    let is_to_client = |flight: &Flight<'_>| host(run, flight.to) == CLIENTS;
+    let client_responses = all_flights.iter().filter(|flight| is_to_client(flight) && to_millis(flight.sent) <= end_ms);
+    let last_response_time = client_responses.map(|flight| flight.sent).max().unwrap_or_default();
+    let is_visible = |index: usize| {
+        let flight = &all_flights[index];
+        let is_before_end =
+            flight.sent < last_response_time || (flight.sent == last_response_time && is_to_client(flight));
+        (relevance_flags[index] || replies.contains(&index))
+            && is_before_end
+            && to_millis(flight.arrived().unwrap_or(flight.sent)) >= start_ms
     };
-    (0..all.len()).filter(|at| is_seen(*at)).map(|at| all[at].clone()).collect()
+    (0..all_flights.len()).filter(|index| is_visible(*index)).map(|index| all_flights[index].clone()).collect()
 }
 
-fn is_about(lesson: &Lesson, story: &Story<'_>, flight: &Flight<'_>) -> bool {
-    let is_client = [flight.from, flight.to].iter().any(|end| host(story, *end) == CLIENTS);
+fn is_relevant(lesson: &Lesson, run: &ReportContext<'_>, flight: &Flight<'_>) -> bool {
+    let involves_client = [flight.from, flight.to].iter().any(|endpoint| host(run, *endpoint) == CLIENTS);
     let text = flight.text();
-    if COUNTS.iter().any(|part| text.contains(part)) || lesson.word_for(&text) == Some("") {
+    if REDIRECT_COUNTER_PATTERNS.iter().any(|pattern| text.contains(pattern)) || lesson.message_label(&text) == Some("")
+    {
         return false;
     }
-    is_client || lesson.names().any(|name| text.contains(name)) || lesson.word_for(&text).is_some()
+    involves_client || lesson.keywords().any(|name| text.contains(name)) || lesson.message_label(&text).is_some()
 }
 
-fn said_between_nodes(lesson: &Lesson, text: &str) -> (Option<usize>, String) {
-    let value = lesson.value_in(text);
-    match lesson.word_for(text) {
+fn node_message_label(lesson: &Lesson, text: &str) -> (Option<usize>, String) {
+    let value = lesson.last_value_in(text);
+    match lesson.message_label(text) {
         Some(word) => (None, word.to_owned()),
         None if value.is_some() => (value, String::new()),
         None => (None, if text.starts_with('→') { "ok" } else { "?" }.to_owned()),

@@ -29,15 +29,15 @@ mod take;
 
 use crate::registry::Registry;
 use lesson::Lesson;
-use take::Done;
+use take::LessonRun;
 
 pub use page::SCRIPT;
 
 /// The folder of the lessons, beside the index.
-pub const FOLDER: &str = "lessons";
+pub const LESSONS_DIR: &str = "lessons";
 
 /// The runs that they are made of, in that folder.
-pub const RUNS: &str = "runs";
+pub const RUNS_DIR: &str = "runs";
 
 /// In the order of a course.
 static LESSONS: [Lesson; 6] =
@@ -58,22 +58,25 @@ pub fn all() -> impl Iterator<Item = Entry> {
     let entry = |lesson: &Lesson| Entry {
         title: lesson.title,
         teaser: lesson.teaser,
-        path: format!("{FOLDER}/{}.html", lesson.name),
+        path: format!("{LESSONS_DIR}/{}.html", lesson.name),
     };
     LESSONS.iter().map(entry)
 }
 
 /// Every file of the lessons by its path in their folder: the pages, and the runs that they are made of. An `Err` says which lesson
 /// says something that its run does not show.
-pub fn files(registry: &Registry) -> Result<Vec<(String, String)>, String> {
+pub fn generate_files(registry: &Registry) -> Result<Vec<(String, String)>, String> {
     let mut files = Vec::new();
-    for (at, lesson) in LESSONS.iter().enumerate() {
-        let runs =
-            lesson.takes.iter().map(|take| Done::of(lesson, take, registry)).collect::<Result<Vec<Done>, String>>()?;
-        files.push((format!("{}.html", lesson.name), page::html(&LESSONS, at, &runs)));
+    for (lesson_index, lesson) in LESSONS.iter().enumerate() {
+        let runs = lesson
+            .scenarios
+            .iter()
+            .map(|scenario| LessonRun::execute(lesson, scenario, registry))
+            .collect::<Result<Vec<LessonRun>, String>>()?;
+        files.push((format!("{}.html", lesson.name), page::html(&LESSONS, lesson_index, &runs)));
         for run in &runs {
             let capsule = serde_json::to_string_pretty(&run.capsule).expect("a capsule serializes to JSON");
-            files.push((format!("{RUNS}/{}.json", run.take.name), format!("{capsule}\n")));
+            files.push((format!("{RUNS_DIR}/{}.json", run.scenario.name), format!("{capsule}\n")));
         }
     }
     Ok(files)
@@ -84,18 +87,22 @@ mod tests {
     use super::*;
     use crate::judge::Overall;
 
-    fn runs() -> Vec<(&'static Lesson, Vec<Done>)> {
+    fn run_all_lessons() -> Vec<(&'static Lesson, Vec<LessonRun>)> {
         let registry = Registry::builtin();
-        let of = |lesson: &'static Lesson| {
-            let runs = lesson.takes.iter().map(|take| Done::of(lesson, take, &registry)).collect::<Result<Vec<_>, _>>();
-            (lesson, runs.unwrap_or_else(|missing| panic!("{missing}")))
+        let run_lesson = |lesson: &'static Lesson| {
+            let runs = lesson
+                .scenarios
+                .iter()
+                .map(|scenario| LessonRun::execute(lesson, scenario, &registry))
+                .collect::<Result<Vec<_>, _>>();
+            (lesson, runs.unwrap_or_else(|error| panic!("{error}")))
         };
-        LESSONS.iter().map(of).collect()
+        LESSONS.iter().map(run_lesson).collect()
     }
 
     #[test]
-    fn every_lesson_breaks_a_promise_and_has_a_change_that_keeps_it() {
-        for (lesson, runs) in runs() {
+    fn every_lesson_has_an_invalid_original_run_and_a_valid_variation() {
+        for (lesson, runs) in run_all_lessons() {
             let verdicts: Vec<Overall> = runs.iter().map(|run| run.capsule.verdict).collect();
             assert_eq!(verdicts[0], Overall::Invalid, "{}", lesson.name);
             assert!(verdicts[1..].contains(&Overall::Valid), "{}: {verdicts:?}", lesson.name);
@@ -103,23 +110,23 @@ mod tests {
     }
 
     #[test]
-    fn every_question_has_one_right_answer_and_a_reply_for_each() {
-        for (lesson, runs) in runs() {
+    fn every_question_has_one_correct_choice_and_a_reply_per_choice() {
+        for (lesson, runs) in run_all_lessons() {
             let questions: Vec<_> = runs.iter().flat_map(|run| &run.questions).collect();
             assert!(!questions.is_empty(), "{} has no questions", lesson.name);
             for question in questions {
-                let right = question.choices.iter().filter(|choice| choice.is_right).count();
-                assert_eq!(right, 1, "{}: {}", lesson.name, question.asks);
+                let correct_count = question.choices.iter().filter(|choice| choice.is_right).count();
+                assert_eq!(correct_count, 1, "{}: {}", lesson.name, question.asks);
                 assert!(question.choices.iter().all(|choice| !choice.reply.is_empty()));
             }
         }
     }
 
     #[test]
-    fn a_page_is_small_loads_nothing_and_is_the_same_every_time() {
-        let files = files(&Registry::builtin()).unwrap();
-        assert_eq!(files, super::files(&Registry::builtin()).unwrap());
-        for (name, page) in files.iter().filter(|(name, _)| !name.starts_with(RUNS)) {
+    fn pages_are_small_self_contained_and_deterministic() {
+        let files = generate_files(&Registry::builtin()).unwrap();
+        assert_eq!(files, super::generate_files(&Registry::builtin()).unwrap());
+        for (name, page) in files.iter().filter(|(name, _)| !name.starts_with(RUNS_DIR)) {
             assert!(page.len() < 150_000, "{name} has {} bytes", page.len());
             assert!(
                 !page.contains("src=") && !page.contains("url(") && !page.contains("@import"),

@@ -3,75 +3,89 @@
 use std::collections::BTreeMap;
 
 use netsplit_runtime::node::REDIS;
-use netsplit_runtime::node::monitor::states::Says;
+use netsplit_runtime::node::monitor::states::StateChange;
 
 use super::lesson::Lesson;
-use super::playback::{Held, View, called, ms};
+use super::playback::{HostView, StoredValue, display_name, to_millis};
 use crate::report::flights::{Flight, host};
-use crate::report::story::Story;
+use crate::report::story::ReportContext;
 
 /// The label of a node that does not report its state. It precedes the last value that the node received.
 const LAST_SAW: &str = "last saw";
 
 /// What each node shows, from when on. One that never says what it has can show what it last heard of it.
-pub(super) fn views(lesson: &Lesson, story: &Story<'_>, flights: &[Flight<'_>]) -> Vec<(String, Vec<(u64, View)>)> {
-    let redis = story.case.system.redis.map(|_| REDIS);
-    let names = story.case.nodes.iter().map(String::as_str).chain(redis);
-    let views = |name| match said(lesson, story, name) {
-        None if lesson.shows_heard => heard(lesson, story, name, flights),
-        said => said.unwrap_or_default(),
+pub(super) fn node_views(
+    lesson: &Lesson,
+    run: &ReportContext<'_>,
+    flights: &[Flight<'_>],
+) -> Vec<(String, Vec<(u64, HostView)>)> {
+    let redis = run.case.system.redis.map(|_| REDIS);
+    let names = run.case.nodes.iter().map(String::as_str).chain(redis);
+    let views_of_node = |name| match reported_views(lesson, run, name) {
+        None if lesson.shows_last_received => inferred_views(lesson, run, name, flights),
+        reported => reported.unwrap_or_default(),
     };
-    names.map(|name| (called(name), views(name))).collect()
+    names.map(|name| (display_name(name), views_of_node(name))).collect()
 }
 
-fn said(lesson: &Lesson, story: &Story<'_>, name: &str) -> Option<Vec<(u64, View)>> {
-    let mut views: Vec<(u64, View)> = Vec::new();
-    let (mut role, mut holds) = (String::new(), BTreeMap::<usize, Vec<Held>>::new());
-    let (mut is_leader, mut speaks) = (false, false);
-    for (index, state) in story.recording.states.iter().enumerate().filter(|(_, state)| *state.node == *name) {
+fn reported_views(lesson: &Lesson, run: &ReportContext<'_>, name: &str) -> Option<Vec<(u64, HostView)>> {
+    let mut views: Vec<(u64, HostView)> = Vec::new();
+    let (mut role, mut values_by_link) = (String::new(), BTreeMap::<usize, Vec<StoredValue>>::new());
+    let (mut is_leader, mut has_reported_values) = (false, false);
+    for (index, state) in run.recording.states.iter().enumerate().filter(|(_, state)| *state.node == *name) {
         match &state.says {
-            Says::Nothing => (role, is_leader, holds) = Default::default(),
+            StateChange::Nothing => (role, is_leader, values_by_link) = Default::default(),
             // in which term or epoch is beside the point of every lesson
-            Says::Role(said) => {
-                let typed = story.recording.role(said);
-                role.clone_from(typed.map_or(said, |typed| &typed.name));
-                is_leader = typed.is_some_and(|typed| typed.is_leader);
+            StateChange::Role(role_text) => {
+                let typed_role = run.recording.role(role_text);
+                role.clone_from(typed_role.map_or(role_text, |typed_role| &typed_role.name));
+                is_leader = typed_role.is_some_and(|typed_role| typed_role.is_leader);
             }
-            Says::Holds(key, value) => {
-                let Some(link) = lesson.link(key) else { continue };
-                speaks = true;
-                let version = story.recording.contents.annotations.versions.get(&index).copied();
-                holds.insert(link, value.as_deref().map_or_else(Vec::new, |text| lesson.held(link, text, version)));
+            StateChange::Holds(key, value) => {
+                let Some(link) = lesson.link_index(key) else { continue };
+                has_reported_values = true;
+                let version = run.recording.contents.annotations.versions.get(&index).copied();
+                values_by_link.insert(
+                    link,
+                    value.as_deref().map_or_else(Vec::new, |text| lesson.parse_stored_values(link, text, version)),
+                );
             }
         }
-        let view = View {
+        let view = HostView {
             role: role.clone(),
             is_leader,
             is_inferred: false,
-            holds: holds.values().flatten().cloned().collect(),
+            holds: values_by_link.values().flatten().cloned().collect(),
         };
-        let at = ms(state.at);
-        views.retain(|(since, _)| *since != at);
+        let at_ms = to_millis(state.at);
+        views.retain(|(start_ms, _)| *start_ms != at_ms);
         if views.last().is_none_or(|(_, last)| *last != view) {
-            views.push((at, view));
+            views.push((at_ms, view));
         }
     }
-    speaks.then_some(views)
+    has_reported_values.then_some(views)
 }
 
-fn heard(lesson: &Lesson, story: &Story<'_>, name: &str, flights: &[Flight<'_>]) -> Vec<(u64, View)> {
-    let mut heard: Vec<(u64, View)> = Vec::new();
-    for flight in flights.iter().filter(|flight| host(story, flight.to) == name) {
-        let (Some(at), Some(value)) = (flight.arrived(), lesson.value_in(&flight.text())) else { continue };
-        let view = View {
+fn inferred_views(
+    lesson: &Lesson,
+    run: &ReportContext<'_>,
+    name: &str,
+    flights: &[Flight<'_>],
+) -> Vec<(u64, HostView)> {
+    let mut views: Vec<(u64, HostView)> = Vec::new();
+    for flight in flights.iter().filter(|flight| host(run, flight.to) == name) {
+        let (Some(arrival_time), Some(value)) = (flight.arrived(), lesson.last_value_in(&flight.text())) else {
+            continue;
+        };
+        let view = HostView {
             role: LAST_SAW.to_owned(),
             is_leader: false,
             is_inferred: true,
-            holds: vec![Held { value, ..Held::default() }],
+            holds: vec![StoredValue { value, ..StoredValue::default() }],
         };
-        heard.push((ms(at), view));
+        views.push((to_millis(arrival_time), view));
     }
-    heard.sort_by_key(|(at, _)| *at);
-    heard.dedup_by(|next, last| next.1 == last.1);
-    heard
+    views.sort_by_key(|(arrival_time, _)| *arrival_time);
+    views.dedup_by(|next, last| next.1 == last.1);
+    views
 }

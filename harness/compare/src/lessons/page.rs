@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use super::lesson::Lesson;
 use super::stage;
-use super::take::{Asked, Done};
+use super::take::{LessonRun, QuizQuestion};
 use crate::report::layout::Page;
 use crate::report::words;
 
@@ -18,54 +18,54 @@ pub const SCRIPT: &str = include_str!("player.js");
 const STYLE: &str = include_str!("lesson.css");
 
 /// The longest time without an event, in milliseconds, that is played as long as it is.
-const LONGEST_WAIT: u64 = 70;
+const MAX_IDLE_MS: u64 = 70;
 
 /// How far apart events of one moment are on the slider.
-const BETWEEN_EVENTS: u64 = 5;
+const SIMULTANEOUS_EVENT_SPACING: u64 = 5;
 
 /// The page of the lesson at a place among all.
-pub(crate) fn html(lessons: &[Lesson], at: usize, runs: &[Done]) -> String {
-    let lesson = &lessons[at];
+pub(crate) fn html(lessons: &[Lesson], lesson_index: usize, runs: &[LessonRun]) -> String {
+    let lesson = &lessons[lesson_index];
     let title = format!("{}: a netsplit lesson", lesson.title);
     let page = Page { title: &title, style: STYLE, scripts: &[SCRIPT], may_ask: false };
     let header = html! {
-        p.run { a href="../index.html" { "Six lessons" } " · " (at + 1) " of " (lessons.len()) }
+        p.run { a href="../index.html" { "Six lessons" } " · " (lesson_index + 1) " of " (lessons.len()) }
         h1 { (lesson.title) }
         p.teaser { (lesson.teaser) }
     };
     let main = html! {
-        section.before { @for text in lesson.before { p { (explained(text)) } } }
-        (player(lesson, runs))
+        section.before { @for text in lesson.introduction { p { (render_with_definitions(text)) } } }
+        (render_player(lesson, runs))
         section.told {
             h2 { "What happens" }
-            (told(lesson, &runs[0]))
+            (render_transcript(lesson, &runs[0]))
             h2 { "Change one thing" }
             p { "Each run below repeats the scenario with one change." }
-            @for run in &runs[1..] { h3 { (run.take.label) } (told(lesson, run)) }
+            @for run in &runs[1..] { h3 { (run.scenario.label) } (render_transcript(lesson, run)) }
         }
-        section.idea { h2 { "Key points" } @for text in lesson.idea { p { (explained(text)) } } }
-        (proof(runs))
+        section.idea { h2 { "Key points" } @for text in lesson.key_points { p { (render_with_definitions(text)) } } }
+        (render_reproduction_steps(runs))
         nav.onward aria-label="Lessons" {
-            @if let Some(next) = lessons.get(at + 1) {
+            @if let Some(next) = lessons.get(lesson_index + 1) {
                 a href=(format!("{}.html", next.name)) { "Next: " (next.title) }
             } @else { a href="../index.html#exercises" { "Next: Exercises" } }
         }
-        script #runs type="application/json" { (PreEscaped(data(lesson, runs))) }
+        script #runs type="application/json" { (PreEscaped(player_json(lesson, runs))) }
     };
     page.html(Some("lesson"), &header, &main)
 }
 
 /// A text in which `*words*` are explained by what stands around them.
-fn explained(text: &str) -> Markup {
+fn render_with_definitions(text: &str) -> Markup {
     html! {
-        @for (at, part) in text.split('*').enumerate() {
-            @if at % 2 == 1 { dfn { (part) } } @else { (part) }
+        @for (index, part) in text.split('*').enumerate() {
+            @if index % 2 == 1 { dfn { (part) } } @else { (part) }
         }
     }
 }
 
 /// Empty until the script fills it.
-fn player(lesson: &Lesson, runs: &[Done]) -> Markup {
+fn render_player(lesson: &Lesson, runs: &[LessonRun]) -> Markup {
     html! {
         section #player hidden aria-label="The run" {
             div.screen {}
@@ -80,121 +80,125 @@ fn player(lesson: &Lesson, runs: &[Done]) -> Markup {
             div.takes {
                 h2 { "Change one thing" }
                 p { "Each button repeats the scenario with one change. Select a change to see whether the outcome differs." }
-                @for (at, run) in runs.iter().enumerate() {
-                    button type="button" data-take=(at) aria-pressed=(if at == 0 { "true" } else { "false" }) {
-                        span { (run.take.label) } small { (ending(run)) }
+                @for (run_index, run) in runs.iter().enumerate() {
+                    button type="button" data-take=(run_index) aria-pressed=(if run_index == 0 { "true" } else { "false" }) {
+                        span { (run.scenario.label) } small { (last_event_text(run)) }
                     }
                 }
             }
         }
-        @for run in runs { template.stage-of { (stage::at(lesson, &run.playback, run.playback.from, true)) } }
+        @for run in runs { template.stage-of { (stage::at(lesson, &run.playback, run.playback.start_ms, true)) } }
     }
 }
 
 /// What the last client was told.
-fn ending(run: &Done) -> &str {
+fn last_event_text(run: &LessonRun) -> &str {
     run.playback.events.last().map_or("", |event| event.says.as_str())
 }
 
 /// The run as a text, with a picture of the moments that decide.
-fn told(lesson: &Lesson, run: &Done) -> Markup {
-    let last = run.playback.events.len().saturating_sub(1);
-    let drawn: BTreeSet<usize> = run.questions.iter().map(|asked| asked.event).chain([last]).collect();
+fn render_transcript(lesson: &Lesson, run: &LessonRun) -> Markup {
+    let last_event = run.playback.events.len().saturating_sub(1);
+    let events_with_diagram: BTreeSet<usize> =
+        run.questions.iter().map(|quiz_question| quiz_question.event).chain([last_event]).collect();
     html! {
         ol.steps {
-            @for (at, event) in run.playback.events.iter().enumerate() {
+            @for (event_index, event) in run.playback.events.iter().enumerate() {
                 li {
-                    (event.says) @if let Some(note) = run.notes[at] { " " span.note { (note) } }
-                    @if drawn.contains(&at) {
-                        figure { (stage::at(lesson, &run.playback, event.at, false)) figcaption { (seconds(event.at)) } }
+                    (event.says) @if let Some(note) = run.notes[event_index] { " " span.note { (note) } }
+                    @if events_with_diagram.contains(&event_index) {
+                        figure { (stage::at(lesson, &run.playback, event.at, false)) figcaption { (format_time(event.at)) } }
                     }
-                    @for asked in run.questions.iter().filter(|asked| asked.event == at) { (question(asked)) }
+                    @for quiz_question in run.questions.iter().filter(|quiz_question| quiz_question.event == event_index) { (render_question(quiz_question)) }
                 }
             }
         }
     }
 }
 
-fn question(asked: &Asked) -> Markup {
-    let right = asked.choices.iter().find(|choice| choice.is_right);
+fn render_question(quiz_question: &QuizQuestion) -> Markup {
+    let correct_choice = quiz_question.choices.iter().find(|choice| choice.is_right);
     html! {
-        p.question { (asked.asks) }
-        details { summary { "Show the answer" } p { (right.map_or("", |choice| &choice.explanation)) " " (asked.then) } }
+        p.question { (quiz_question.asks) }
+        details { summary { "Show the answer" } p { (correct_choice.map_or("", |choice| &choice.explanation)) " " (quiz_question.then) } }
     }
 }
 
-fn seconds(ms: u64) -> String {
-    words::at(std::time::Duration::from_millis(ms))
+fn format_time(ms: u64) -> String {
+    words::format_timestamp(std::time::Duration::from_millis(ms))
 }
 
 /// That it was so, and how to see it again.
-fn proof(runs: &[Done]) -> Markup {
+fn render_reproduction_steps(runs: &[LessonRun]) -> Markup {
     html! {
         details.proof {
             summary { "Reproduce these runs" }
             p { "The diagrams are generated from simulations that netsplit ran and checked. Each run is listed with its verdict and its replay file:" }
             ul {
                 @for run in runs {
-                    li { (run.take.label) ": " (run.capsule.verdict.label()) ", " code { (file(run)) } }
+                    li { (run.scenario.label) ": " (run.capsule.verdict.label()) ", " code { (capsule_path(run)) } }
                 }
             }
             p { "To replay the first run and print each message:" }
-            pre.command { code { "netsplit explain " (file(&runs[0])) } }
+            pre.command { code { "netsplit explain " (capsule_path(&runs[0])) } }
             p { "To regenerate all lessons:" }
             pre.command { code { "netsplit matrix --lessons" } }
         }
     }
 }
 
-fn file(run: &Done) -> String {
-    format!("results/{}/{}/{}.json", super::FOLDER, super::RUNS, run.take.name)
+fn capsule_path(run: &LessonRun) -> String {
+    format!("results/{}/{}/{}.json", super::LESSONS_DIR, super::RUNS_DIR, run.scenario.name)
 }
 
 /// What the player needs of the runs; no `<` of it can end the element that it is in.
-fn data(lesson: &Lesson, runs: &[Done]) -> String {
-    let runs: Vec<Value> = runs.iter().map(of_run).collect();
+fn player_json(lesson: &Lesson, runs: &[LessonRun]) -> String {
+    let runs: Vec<Value> = runs.iter().map(run_to_json).collect();
     json!({ "values": lesson.values, "runs": runs }).to_string().replace('<', "\\u003c")
 }
 
-fn of_run(run: &Done) -> Value {
-    let Pace { points, events } = Pace::of(run);
-    let told = run.playback.events.iter().zip(&run.notes).zip(events);
-    let told: Vec<Value> = told.map(|((event, note), place)| json!([place, event.says, note])).collect();
+fn run_to_json(run: &LessonRun) -> Value {
+    let SliderScale { points, event_positions: events } = SliderScale::from_run(run);
+    let annotated_events = run.playback.events.iter().zip(&run.notes).zip(events);
+    let annotated_events: Vec<Value> =
+        annotated_events.map(|((event, note), slider_position)| json!([slider_position, event.says, note])).collect();
     json!({
-        "begins": run.take.begins,
+        "begins": run.scenario.opening_text,
         "hosts": run.playback.hosts,
         "messages": run.playback.messages,
-        "events": told,
+        "events": annotated_events,
         "questions": run.questions,
         "pace": points,
     })
 }
 
 /// Where the slider is at which time: long waits are short, and every event has a place of its own.
-struct Pace {
+struct SliderScale {
     /// Milliseconds of the run, and the place.
     points: Vec<(u64, u64)>,
     /// The place of each event.
-    events: Vec<u64>,
+    event_positions: Vec<u64>,
 }
 
-impl Pace {
-    fn of(run: &Done) -> Pace {
+impl SliderScale {
+    fn from_run(run: &LessonRun) -> SliderScale {
         let playback = &run.playback;
-        let messages = playback.messages.iter().flat_map(|message| [message.sent, message.ends]);
-        let times: BTreeSet<u64> =
-            messages.chain(playback.events.iter().map(|event| event.at)).chain([playback.from, playback.to]).collect();
-        let mut slider = Pace { points: vec![(playback.from, 0)], events: Vec::new() };
-        for time in times.into_iter().filter(|time| (playback.from..=playback.to).contains(time)) {
-            let (last, place) = slider.points[slider.points.len() - 1];
-            let mut place = place + (time - last).min(LONGEST_WAIT);
-            slider.points.push((time, place));
+        let message_times = playback.messages.iter().flat_map(|message| [message.sent, message.ends]);
+        let times: BTreeSet<u64> = message_times
+            .chain(playback.events.iter().map(|event| event.at))
+            .chain([playback.start_ms, playback.end_ms])
+            .collect();
+        let mut slider = SliderScale { points: vec![(playback.start_ms, 0)], event_positions: Vec::new() };
+        for time in times.into_iter().filter(|time| (playback.start_ms..=playback.end_ms).contains(time)) {
+            let (previous_time, position) = slider.points[slider.points.len() - 1];
+            let mut position = position + (time - previous_time).min(MAX_IDLE_MS);
+            slider.points.push((time, position));
             for _ in playback.events.iter().filter(|event| event.at == time) {
-                if slider.events.last() == Some(&place) {
-                    place += BETWEEN_EVENTS;
-                    slider.points.push((time, place));
+                if slider.event_positions.last() == Some(&position) {
+                    position += SIMULTANEOUS_EVENT_SPACING;
+                    slider.points.push((time, position));
                 }
-                slider.events.push(place);
+                slider.event_positions.push(position);
             }
         }
         slider

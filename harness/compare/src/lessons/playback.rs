@@ -11,11 +11,11 @@ use super::events::{self, Event};
 use super::lesson::Lesson;
 use super::messages::{self, Message};
 use super::{clients, nodes};
-use crate::report::story::Story;
+use crate::report::story::ReportContext;
 
 /// A value of the lesson, with what the node says of it, such as its version.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
-pub(super) struct Held {
+pub(super) struct StoredValue {
     /// Its place among the lesson's values, which gives it its colour.
     pub(super) value: usize,
     /// What stands before it: the name of its link, where a lesson has several.
@@ -28,7 +28,7 @@ pub(super) struct Held {
 
 /// What a host shows at a moment.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
-pub(super) struct View {
+pub(super) struct HostView {
     /// A node's role, or what a client does.
     pub(super) role: String,
     /// Whether the node considers itself the leader.
@@ -37,12 +37,12 @@ pub(super) struct View {
     #[serde(skip)]
     pub(super) is_inferred: bool,
     /// What it has.
-    pub(super) holds: Vec<Held>,
+    pub(super) holds: Vec<StoredValue>,
 }
 
 /// A time in which two groups of nodes can't reach one another.
 #[derive(Clone, Debug, Serialize)]
-pub(super) struct Cut {
+pub(super) struct Partition {
     pub(super) from: u64,
     pub(super) to: u64,
     pub(super) sides: Vec<Vec<String>>,
@@ -50,71 +50,72 @@ pub(super) struct Cut {
 
 /// A run, from the moment on at which its lesson begins. Times are milliseconds of the run.
 pub(super) struct Playback {
-    pub(super) from: u64,
-    pub(super) to: u64,
+    pub(super) start_ms: u64,
+    pub(super) end_ms: u64,
     /// Each host with what it shows from when on; the first view is that of the beginning.
-    pub(super) hosts: Vec<(String, Vec<(u64, View)>)>,
+    pub(super) hosts: Vec<(String, Vec<(u64, HostView)>)>,
     pub(super) messages: Vec<Message>,
-    pub(super) cuts: Vec<Cut>,
+    pub(super) partitions: Vec<Partition>,
     pub(super) events: Vec<Event>,
 }
 
 /// What a reader calls a host.
-pub(super) fn called(host: &str) -> String {
+pub(super) fn display_name(host: &str) -> String {
     if host == REDIS { "Redis".to_owned() } else { host.to_owned() }
 }
 
-pub(super) fn ms(time: Duration) -> u64 {
+pub(super) fn to_millis(time: Duration) -> u64 {
     u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
 }
 
 impl Playback {
-    pub(super) fn of(lesson: &Lesson, story: &Story<'_>) -> Playback {
-        let from = lesson.from_ms;
-        let answered = story.operations.iter().filter_map(|operation| operation.completion.map(|event| event.time));
-        let to = answered.max().map_or(from, ms);
-        let flights = messages::shown(lesson, story, from, to);
-        let mut hosts = nodes::views(lesson, story, &flights);
-        hosts.extend(clients::views(lesson, story));
+    pub(super) fn new(lesson: &Lesson, run: &ReportContext<'_>) -> Playback {
+        let start_ms = lesson.start_ms;
+        let completion_times =
+            run.operations.iter().filter_map(|operation| operation.completion.map(|event| event.time));
+        let end_ms = completion_times.max().map_or(start_ms, to_millis);
+        let flights = messages::visible_flights(lesson, run, start_ms, end_ms);
+        let mut hosts = nodes::node_views(lesson, run, &flights);
+        hosts.extend(clients::client_views(lesson, run));
         for (name, views) in &mut hosts {
             // what a client did before is not part of the lesson
             if lesson.clients.contains(&name.as_str()) {
-                views.retain(|(at, _)| *at > from);
+                views.retain(|(at_ms, _)| *at_ms > start_ms);
             }
-            begin_at(views, from);
-            views.retain(|(at, _)| *at <= to);
+            collapse_views_before(views, start_ms);
+            views.retain(|(at_ms, _)| *at_ms <= end_ms);
         }
-        let messages: Vec<Message> = flights.iter().map(|flight| Message::of(lesson, story, flight)).collect();
-        let mut events = events::of(lesson, story, &hosts, &messages);
-        events.retain(|event| event.at > from && event.at <= to);
-        Playback { from, to, hosts, messages, cuts: cuts(story, to), events }
+        let messages: Vec<Message> = flights.iter().map(|flight| Message::from_flight(lesson, run, flight)).collect();
+        let mut events = events::collect_events(lesson, run, &hosts, &messages);
+        events.retain(|event| event.at > start_ms && event.at <= end_ms);
+        Playback { start_ms, end_ms, hosts, messages, partitions: collect_partitions(run, end_ms), events }
     }
 
     /// What a host shows at a moment.
-    pub(super) fn view(&self, name: &str, at: u64) -> &View {
+    pub(super) fn view_at(&self, name: &str, at_ms: u64) -> &HostView {
         let views = self.hosts.iter().find(|(host, _)| host == name).map(|(_, views)| views);
         let views = views.expect("a lesson names only hosts that are in its run");
         views
             .iter()
             .rev()
-            .find(|(since, _)| *since <= at)
+            .find(|(view_start_ms, _)| *view_start_ms <= at_ms)
             .map(|(_, view)| view)
             .expect("the first view starts with the lesson")
     }
 }
 
 /// What came before is one view: that of the beginning.
-fn begin_at(views: &mut Vec<(u64, View)>, from: u64) {
-    let before = views.iter().rposition(|(at, _)| *at <= from);
-    let first = before.map_or_else(View::default, |at| views[at].1.clone());
-    views.retain(|(at, _)| *at > from);
-    views.insert(0, (from, first));
+fn collapse_views_before(views: &mut Vec<(u64, HostView)>, start_ms: u64) {
+    let initial_index = views.iter().rposition(|(at, _)| *at <= start_ms);
+    let initial_view = initial_index.map_or_else(HostView::default, |at| views[at].1.clone());
+    views.retain(|(at, _)| *at > start_ms);
+    views.insert(0, (start_ms, initial_view));
 }
 
-fn cuts(story: &Story<'_>, to: u64) -> Vec<Cut> {
-    let steps = story.case.schedule.iter().filter_map(|step| match &step.fault {
-        Fault::Cut { sides, .. } => Some(Cut { from: step.at_ms, to: step.ends_ms(), sides: sides.clone() }),
+fn collect_partitions(run: &ReportContext<'_>, end_ms: u64) -> Vec<Partition> {
+    let partitions = run.case.schedule.iter().filter_map(|step| match &step.fault {
+        Fault::Cut { sides, .. } => Some(Partition { from: step.at_ms, to: step.ends_ms(), sides: sides.clone() }),
         _ => None,
     });
-    steps.filter(|cut| cut.from <= to).collect()
+    partitions.filter(|partition| partition.from <= end_ms).collect()
 }

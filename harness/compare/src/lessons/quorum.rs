@@ -1,29 +1,29 @@
 //! A quorum that orders writes by timestamp loses a write under clock skew.
 
-use super::lesson::{Answers, Difference, Lesson, Question, Take};
+use super::lesson::{ChoiceSource, Lesson, Question, Scenario, Variation};
 
 pub(super) const LESSON: Lesson = Lesson {
     name: "quorum",
     title: "Quorums and clock skew",
     teaser: "Ben changes the lunch after Ann does, but Ann’s older choice wins.",
-    before: &[
+    introduction: &[
         "This system has no primary. A write goes to all three nodes and succeeds when two nodes have stored it. A read also needs responses from two nodes.",
         "Two of three nodes are a majority, also called a *quorum*. Any two majorities have a node in common, so every read reaches at least one node that has the latest write.",
         "The reader still has to decide which value is the latest. Each write carries a *timestamp* from the clock of the node that received it, and the highest timestamp wins. This rule is called *last writer wins*.",
     ],
     plan: include_str!("plans/quorum.json"),
-    from_ms: 3400,
-    places: &[("Ann", 22, 12), ("Ben", 78, 12), ("n1", 50, 87), ("n2", 78, 50), ("n3", 22, 50)],
+    start_ms: 3400,
+    host_positions: &[("Ann", 22, 12), ("Ben", 78, 12), ("n1", 50, 87), ("n2", 78, 50), ("n3", 22, 50)],
     shows_versions: true,
     clients: &["Ann", "Ben"],
     links: &[("73KupA", "")],
     values: &["soup", "pizza", "bread"],
-    takes: &[
-        Take {
+    scenarios: &[
+        Scenario {
             name: "quorum",
             label: "Original run",
-            difference: Difference::None,
-            begins: "All three nodes store bread, together with its timestamp.",
+            variation: Variation::None,
+            opening_text: "All three nodes store bread, together with its timestamp.",
             notes: &[
                 (
                     "The clock of n3 is now 2 s ahead.",
@@ -39,28 +39,28 @@ pub(super) const LESSON: Lesson = Lesson {
                 ),
             ],
             questions: &[Question {
-                after: "n2 acknowledges Ben’s write.",
-                asks: "Ben’s write was acknowledged. Which node stores pizza now?",
-                answers: Answers::Holder("pizza"),
-                then: "Pizza has an accurate timestamp, but the timestamp of soup is higher. Every node therefore kept soup.",
+                after_event: "n2 acknowledges Ben’s write.",
+                prompt: "Ben’s write was acknowledged. Which node stores pizza now?",
+                choice_source: ChoiceSource::NodeStoring("pizza"),
+                follow_up: "Pizza has an accurate timestamp, but the timestamp of soup is higher. Every node therefore kept soup.",
             }],
         },
-        Take {
+        Scenario {
             name: "quorum-right",
             label: "All clocks are accurate",
-            difference: Difference::WithoutFault,
-            begins: "In this run, all clocks are accurate.",
+            variation: Variation::WithoutFault,
+            opening_text: "In this run, all clocks are accurate.",
             notes: &[(
                 "n2 answers Ben: pizza.",
                 "The later write now has the higher timestamp. Last writer wins works as long as the clock skew is smaller than the time between two writes.",
             )],
             questions: &[],
         },
-        Take {
+        Scenario {
             name: "quorum-count",
             label: "Writes use version numbers instead of timestamps",
-            difference: Difference::System("quorum"),
-            begins: "In this run, each write carries a version number instead of a timestamp.",
+            variation: Variation::System("quorum"),
+            opening_text: "In this run, each write carries a version number instead of a timestamp.",
             notes: &[
                 (
                     "n1, n2 and n3 replace soup with pizza.",
@@ -71,10 +71,10 @@ pub(super) const LESSON: Lesson = Lesson {
             questions: &[],
         },
     ],
-    idea: &[
+    key_points: &[
         "Timestamps from different machines cannot reliably show which write happened first.",
         "A *logical clock* orders writes with a counter instead of the time. A node asks a quorum for the highest version number, and then writes with a higher number.",
         "Apache Cassandra uses last writer wins, so its operators have to keep all clocks synchronized.",
     ],
-    ..Lesson::OF_LUNCH
+    ..Lesson::DEFAULT
 };

@@ -2,14 +2,14 @@
 
 use serde::Serialize;
 
-use super::lesson::{Answers, Difference, Lesson, Question, Take};
+use super::lesson::{ChoiceSource, Lesson, Question, Scenario, Variation};
 use super::playback::Playback;
 use crate::capsule::Capsule;
 use crate::pipeline::Trial;
 use crate::plan::Plan;
 use crate::plan::case::Case;
 use crate::registry::Registry;
-use crate::report::story::Story;
+use crate::report::story::ReportContext;
 use crate::report::{Report, words};
 
 /// What can be answered to a question, as the run has it.
@@ -25,15 +25,15 @@ pub(super) struct Choice {
 
 impl Choice {
     /// Creates a choice whose reply states whether the choice is correct, followed by the explanation.
-    fn new(text: &str, is_right: bool, explanation: &str) -> Choice {
-        let reply = format!("{} {explanation}", if is_right { "Correct." } else { "Incorrect." });
-        Choice { text: text.to_owned(), reply, is_right, explanation: explanation.to_owned() }
+    fn new(text: &str, is_correct: bool, explanation: &str) -> Choice {
+        let reply = format!("{} {explanation}", if is_correct { "Correct." } else { "Incorrect." });
+        Choice { text: text.to_owned(), reply, is_right: is_correct, explanation: explanation.to_owned() }
     }
 }
 
 /// A question where it stands.
 #[derive(Clone, Debug, Serialize)]
-pub(super) struct Asked {
+pub(super) struct QuizQuestion {
     /// The place of the event after which it stands.
     pub(super) event: usize,
     pub(super) asks: &'static str,
@@ -44,100 +44,124 @@ pub(super) struct Asked {
 }
 
 /// A run of a lesson that was done.
-pub(super) struct Done {
-    pub(super) take: &'static Take,
+pub(super) struct LessonRun {
+    pub(super) scenario: &'static Scenario,
     pub(super) capsule: Capsule,
     pub(super) playback: Playback,
     /// What is said beside each event.
     pub(super) notes: Vec<Option<&'static str>>,
-    pub(super) questions: Vec<Asked>,
+    pub(super) questions: Vec<QuizQuestion>,
 }
 
-impl Done {
+impl LessonRun {
     /// Runs it. What the lesson says of it has to be in the run: an `Err` names what is not.
-    pub(super) fn of(lesson: &Lesson, take: &'static Take, registry: &Registry) -> Result<Done, String> {
-        let wrong = |what: String| format!("lesson {}, run {}: {what}", lesson.name, take.name);
-        let plan: Plan = serde_json::from_str(lesson.plan).map_err(|error| wrong(error.to_string()))?;
-        let case = Case::of(changed(plan, &take.difference), registry).map_err(|error| wrong(error.to_string()))?;
-        let Trial { case, recording, results } = Trial::of(case).map_err(|error| wrong(error.to_string()))?;
+    pub(super) fn execute(
+        lesson: &Lesson,
+        scenario: &'static Scenario,
+        registry: &Registry,
+    ) -> Result<LessonRun, String> {
+        let error_with_context = |message: String| format!("lesson {}, run {}: {message}", lesson.name, scenario.name);
+        let plan: Plan = serde_json::from_str(lesson.plan).map_err(|error| error_with_context(error.to_string()))?;
+        let case = Case::from_plan(apply_variation(plan, &scenario.variation), registry)
+            .map_err(|error| error_with_context(error.to_string()))?;
+        let Trial { case, recording, results } =
+            Trial::run(case).map_err(|error| error_with_context(error.to_string()))?;
         let report = Report { case: &case, recording: &recording, results: &results, replay: "", frequency: None };
-        let playback = Playback::of(lesson, &Story::of(&report));
-        let position_of =
-            |from: usize, says: &str| (from..playback.events.len()).find(|at| playback.events[*at].says == says);
-        let missing = |says: &str| {
-            let there: Vec<&str> = playback.events.iter().map(|event| event.says.as_str()).collect();
-            wrong(format!("the run has no event `{says}`. Its events are:\n  {}", there.join("\n  ")))
+        let playback = Playback::new(lesson, &ReportContext::new(&report));
+        let position_of = |search_start: usize, sentence: &str| {
+            (search_start..playback.events.len()).find(|event_index| playback.events[*event_index].says == sentence)
+        };
+        let missing_event_error = |sentence: &str| {
+            let actual_events: Vec<&str> = playback.events.iter().map(|event| event.says.as_str()).collect();
+            error_with_context(format!(
+                "the run has no event `{sentence}`. Its events are:\n  {}",
+                actual_events.join("\n  ")
+            ))
         };
         let mut notes = vec![None; playback.events.len()];
-        let mut from = 0;
-        for (says, note) in take.notes {
-            let at = position_of(from, says).ok_or_else(|| missing(says))?;
-            notes[at] = Some(*note);
-            from = at + 1;
+        let mut search_start = 0;
+        for (sentence, note) in scenario.notes {
+            let event_index = position_of(search_start, sentence).ok_or_else(|| missing_event_error(sentence))?;
+            notes[event_index] = Some(*note);
+            search_start = event_index + 1;
         }
-        let asked = |question: &'static Question| {
-            let event = position_of(0, question.after).ok_or_else(|| missing(question.after))?;
-            let choices = choices(lesson, &playback, event, &question.answers).map_err(wrong)?;
-            let covers = matches!(question.answers, Answers::Holder(_));
-            Ok(Asked { event, asks: question.asks, choices, then: question.then, covers })
+        let build_question = |question: &'static Question| {
+            let event =
+                position_of(0, question.after_event).ok_or_else(|| missing_event_error(question.after_event))?;
+            let choices =
+                build_choices(lesson, &playback, event, &question.choice_source).map_err(error_with_context)?;
+            let hides_diagram = matches!(question.choice_source, ChoiceSource::NodeStoring(_));
+            Ok(QuizQuestion { event, asks: question.prompt, choices, then: question.follow_up, covers: hides_diagram })
         };
-        let questions = take.questions.iter().map(asked).collect::<Result<Vec<Asked>, String>>()?;
-        Ok(Done { take, capsule: Capsule::of(&case, &results, None), playback, notes, questions })
+        let questions = scenario.questions.iter().map(build_question).collect::<Result<Vec<QuizQuestion>, String>>()?;
+        Ok(LessonRun { scenario, capsule: Capsule::new(&case, &results, None), playback, notes, questions })
     }
 }
 
-fn changed(mut plan: Plan, difference: &Difference) -> Plan {
-    match difference {
-        Difference::None => {}
-        Difference::WithoutFault => plan.schedule.clear(),
-        Difference::FaultLasts(ms) => plan.schedule.iter_mut().for_each(|step| step.lasts_ms = *ms),
-        Difference::LastAsksAt(ms) => plan.scripts[0].last_mut().into_iter().for_each(|last| last.at_ms = *ms),
-        Difference::System(system) => (*system).clone_into(&mut plan.system),
+fn apply_variation(mut plan: Plan, variation: &Variation) -> Plan {
+    match variation {
+        Variation::None => {}
+        Variation::WithoutFault => plan.schedule.clear(),
+        Variation::FaultDurationMs(ms) => plan.schedule.iter_mut().for_each(|step| step.lasts_ms = *ms),
+        Variation::LastRequestAtMs(ms) => {
+            plan.scripts[0].last_mut().into_iter().for_each(|last_op| last_op.at_ms = *ms)
+        }
+        Variation::System(system) => (*system).clone_into(&mut plan.system),
     }
     plan
 }
 
-fn choices(lesson: &Lesson, playback: &Playback, event: usize, answers: &Answers) -> Result<Vec<Choice>, String> {
-    match answers {
-        Answers::Holder(value) => Ok(holders(lesson, playback, event, value)),
-        Answers::NextRead => next_read(lesson, playback, event),
-        Answers::Said(said) => {
-            let choice = |(at, (text, reply)): (usize, &(&str, &str))| Choice::new(text, at == 0, reply);
-            let mut choices: Vec<Choice> = said.iter().enumerate().map(choice).collect();
-            choices.sort_by(|one, other| one.text.cmp(&other.text));
+fn build_choices(
+    lesson: &Lesson,
+    playback: &Playback,
+    event_index: usize,
+    source: &ChoiceSource,
+) -> Result<Vec<Choice>, String> {
+    match source {
+        ChoiceSource::NodeStoring(value) => Ok(node_choices(lesson, playback, event_index, value)),
+        ChoiceSource::NextRead => next_read_choices(lesson, playback, event_index),
+        ChoiceSource::Fixed(fixed_choices) => {
+            let make_choice = |(index, (text, reply)): (usize, &(&str, &str))| Choice::new(text, index == 0, reply);
+            let mut choices: Vec<Choice> = fixed_choices.iter().enumerate().map(make_choice).collect();
+            choices.sort_by(|a, b| a.text.cmp(&b.text));
             Ok(choices)
         }
     }
 }
 
 /// Each node, with what it stores at that moment.
-fn holders(lesson: &Lesson, playback: &Playback, event: usize, value: &str) -> Vec<Choice> {
-    let at = playback.events[event].at;
+fn node_choices(lesson: &Lesson, playback: &Playback, event_index: usize, value: &str) -> Vec<Choice> {
+    let at_ms = playback.events[event_index].at;
     let nodes = playback.hosts.iter().map(|(name, _)| name).filter(|name| !lesson.clients.contains(&name.as_str()));
-    let has = |name: &str| playback.view(name, at).holds.iter().any(|held| lesson.values[held.value] == value);
-    let all: Vec<&String> = nodes.clone().filter(|name| has(name)).collect();
-    let alone = match all.as_slice() {
+    let stores_value =
+        |name: &str| playback.view_at(name, at_ms).holds.iter().any(|stored| lesson.values[stored.value] == value);
+    let nodes_with_value: Vec<&String> = nodes.clone().filter(|name| stores_value(name)).collect();
+    let summary = match nodes_with_value.as_slice() {
         [] => format!("No node stores {value}."),
-        [one] => format!("Only {one} stores {value}."),
-        all => format!("{} store {value}.", words::listed(all)),
+        [only_node] => format!("Only {only_node} stores {value}."),
+        nodes_with_value => format!("{} store {value}.", words::format_list(nodes_with_value)),
     };
-    let choice = |name: &String| {
-        let held = lesson.in_words(&playback.view(name, at).holds);
-        let explanation = if has(name) { alone.clone() } else { format!("{name} stores {held}. {alone}") };
-        Choice::new(name, has(name), &explanation)
+    let make_choice = |name: &String| {
+        let stored = lesson.format_values(&playback.view_at(name, at_ms).holds);
+        let explanation =
+            if stores_value(name) { summary.clone() } else { format!("{name} stores {stored}. {summary}") };
+        Choice::new(name, stores_value(name), &explanation)
     };
-    let nobody = Choice::new("none of them", all.is_empty(), &alone);
-    nodes.map(choice).chain([nobody]).collect()
+    let none_choice = Choice::new("none of them", nodes_with_value.is_empty(), &summary);
+    nodes.map(make_choice).chain([none_choice]).collect()
 }
 
 /// Each value, with what the next read is answered.
-fn next_read(lesson: &Lesson, playback: &Playback, event: usize) -> Result<Vec<Choice>, String> {
-    let answer = playback.events[event..].iter().find(|event| event.read.is_some());
-    let answer = answer.ok_or("no read completes after the question")?;
-    let choice = |text: &str, values: &[usize]| Choice::new(text, answer.read.as_deref() == Some(values), &answer.says);
-    let mut choices: Vec<Choice> = lesson.values.iter().enumerate().map(|(at, value)| choice(value, &[at])).collect();
+fn next_read_choices(lesson: &Lesson, playback: &Playback, event: usize) -> Result<Vec<Choice>, String> {
+    let read_response = playback.events[event..].iter().find(|event| event.read.is_some());
+    let read_response = read_response.ok_or("no read completes after the question")?;
+    let make_choice = |text: &str, values: &[usize]| {
+        Choice::new(text, read_response.read.as_deref() == Some(values), &read_response.says)
+    };
+    let mut choices: Vec<Choice> =
+        lesson.values.iter().enumerate().map(|(value_index, value)| make_choice(value, &[value_index])).collect();
     if let [_] = lesson.values {
-        choices.push(choice("nothing", &[]));
+        choices.push(make_choice("nothing", &[]));
     }
     Ok(choices)
 }

@@ -20,7 +20,7 @@ pub struct Bug {
 
 impl Bug {
     /// Whether `registry` has everything that it names.
-    pub fn known(&self, registry: &Registry) -> Result<(), Unknown> {
+    pub fn check_registered(&self, registry: &Registry) -> Result<(), Unknown> {
         registry.system(self.system)?;
         registry.system(self.twin)?;
         registry.workload(self.workload)?;
@@ -29,7 +29,7 @@ impl Bug {
     }
 
     /// Whether it shows by such a finding.
-    pub fn shows(&self, signature: &Signature) -> bool {
+    pub fn is_detected_by(&self, signature: &Signature) -> bool {
         self.anomalies.contains(&signature.anomaly.as_str())
     }
 }
@@ -37,10 +37,10 @@ impl Bug {
 const STALE: &[&str] = &["stale-read", "non-linearizable"];
 const STALE_OR_LOST_UPDATE: &[&str] = &["lost-update", "stale-read", "non-linearizable"];
 const LOST: &[&str] = &["lost"];
-const ABOVE: &[&str] = &["above-upper-bound", "inexact-final-read"];
-const BOTH_ACT: &[&str] = &["two-leaders", "duplicated", "went-back"];
+const OVERCOUNTED: &[&str] = &["above-upper-bound", "inexact-final-read"];
+const SPLIT_BRAIN: &[&str] = &["two-leaders", "duplicated", "went-back"];
 const TORN: &[&str] = &["torn-swap", "fractured-read"];
-const TWO_HOLDERS: &[&str] = &["non-linearizable", "stale-read", "token-not-newer", "stale-token-accepted"];
+const TWO_LOCK_HOLDERS: &[&str] = &["non-linearizable", "stale-read", "token-not-newer", "stale-token-accepted"];
 const LOST_APPENDS: &[&str] = &["incompatible-order", "G0-process", "G0-realtime", "G1c-realtime", "G-single-realtime"];
 const SKEWED_READS: &[&str] = &["G-single", "G-single-realtime", "G2-item", "incompatible-order"];
 
@@ -62,19 +62,19 @@ pub const BUGS: &[Bug] = &[
     bug("raft-stale-read", "raft", "register", "none", STALE),
     bug("raft-no-fsync", "raft", "register", "power-loss", &["lost", "stale-read", "non-linearizable"]),
     bug("raft-reply-before-commit", "raft", "register", "partition,crash", STALE),
-    bug("redis-resend", "redis", "counter", "slow", ABOVE),
+    bug("redis-resend", "redis", "counter", "slow", OVERCOUNTED),
     bug("redis-cas-race", "redis", "register", "none", STALE_OR_LOST_UPDATE),
     bug("redis-cache-deaf", "redis-cache", "retarget", "partition", STALE),
     bug("quorum-off-by-one", "quorum", "retarget", "flapping", STALE),
     bug("quorum-no-fsync", "quorum", "retarget", "power-loss", STALE),
     bug("quorum-tied", "quorum", "retarget", "none", STALE),
     bug("quorum-sloppy-forgetful", "quorum-sloppy", "set", "partition", LOST),
-    bug("crdt-sum", "crdt", "counter", "none", ABOVE),
+    bug("crdt-sum", "crdt", "counter", "none", OVERCOUNTED),
     bug("crdt-no-fsync", "crdt", "set", "power-loss", LOST),
     bug("raft-minority-commit", "raft", "register", "partition", STALE),
     bug("raft-any-leader", "raft", "register", "partition,crash", STALE),
     bug("crdt-resurrects", "crdt", "lifecycle", "none", &["overwritten", "divergence"]),
-    bug("raft-repeats", "raft", "counter", "duplication", ABOVE),
+    bug("raft-repeats", "raft", "counter", "duplication", OVERCOUNTED),
     bug(
         "redis-ring-twice",
         "redis-ring",
@@ -82,8 +82,8 @@ pub const BUGS: &[Bug] = &[
         "swarm",
         &["never-written", "thin-air-read", "non-linearizable"],
     ),
-    bug("leader-no-fence", "leader", "job", "pause,leader", BOTH_ACT),
-    bug("leader-wall-clock", "leader", "job", "pause,skew", BOTH_ACT),
+    bug("leader-no-fence", "leader", "job", "pause,leader", SPLIT_BRAIN),
+    bug("leader-wall-clock", "leader", "job", "pause,skew", SPLIT_BRAIN),
     bug("map-reduce-no-ids", "map-reduce", "words", "crash", &["double-counted", "under-counted"]),
     bug("registry-unresolved", "registry", "names", "partition", &["divergence"]),
     bug("supervisor-no-handoff", "supervisor", "children", "partition", LOST),
@@ -104,20 +104,20 @@ pub const BUGS: &[Bug] = &[
     bug("tables-local-lock", "tables", "swap", "none", TORN),
     bug("tables-no-sync", "tables", "set", "power-loss", LOST),
     bug("tables-early-start", "tables", "register", "crash", STALE),
-    bug("leader-double-vote", "leader", "job", "crash", BOTH_ACT),
-    bug("redis-everysec", "redis", "lock", "power-loss", TWO_HOLDERS),
+    bug("leader-double-vote", "leader", "job", "crash", SPLIT_BRAIN),
+    bug("redis-everysec", "redis", "lock", "power-loss", TWO_LOCK_HOLDERS),
     bug("raft-reply-before-commit", "raft", "append", "partition,crash", LOST_APPENDS),
     bug("redis-torn-multi", "redis", "register", "power-loss", STALE),
 ];
 
 const fn bug(
     system: &'static str,
-    twin: &'static str,
+    correct_system: &'static str,
     workload: &'static str,
     nemesis: &'static str,
     anomalies: &'static [&'static str],
 ) -> Bug {
-    Bug { system, twin, workload, nemesis, anomalies }
+    Bug { system, twin: correct_system, workload, nemesis, anomalies }
 }
 
 #[cfg(test)]
@@ -125,12 +125,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_weakened_system_has_a_row() {
+    fn every_buggy_variant_is_listed() {
         let registry = Registry::builtin();
         for system in registry
             .systems()
             .iter()
-            .chain(registry.weakened())
+            .chain(registry.buggy_variants())
             .filter(|system| system.claims.iter().any(|claim| claim.weakened))
         {
             let has_row = BUGS.iter().any(|bug| bug.system == system.name);
@@ -139,13 +139,13 @@ mod tests {
     }
 
     #[test]
-    fn a_registered_bug_has_a_registered_twin_and_both_serve_the_workload() {
+    fn variant_and_correct_system_are_registered_and_support_the_workload() {
         let registry = Registry::builtin();
         for bug in BUGS.iter().filter(|bug| registry.system(bug.system).is_ok()) {
             let workload = registry.workload(bug.workload).unwrap_or_else(|error| panic!("{}: {error}", bug.system));
             for name in [bug.system, bug.twin] {
                 let system = registry.system(name).unwrap_or_else(|error| panic!("{}: {error}", bug.system));
-                assert_eq!(registry.served(workload, system), Ok(()), "{name}");
+                assert_eq!(registry.check_supported(workload, system), Ok(()), "{name}");
             }
         }
     }
@@ -154,7 +154,7 @@ mod tests {
     fn every_buggy_variant_has_a_deliberate_bug_in_the_catalog() {
         for name in BUGS.iter().map(|bug| bug.system) {
             assert!(
-                netsplit_runtime::catalog::DeliberateBug::of(name).is_some(),
+                netsplit_runtime::catalog::DeliberateBug::for_system(name).is_some(),
                 "{name} has no entry in system/bugs.rs"
             );
         }

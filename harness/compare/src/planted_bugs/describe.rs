@@ -4,8 +4,10 @@
 use std::collections::BTreeSet;
 
 use super::bugs::{BUGS, Bug};
-use super::{BugResult, MOST_FAULTS, MOST_OPERATIONS, Medians, Witness};
-use netsplit_campaign::statistics::wilson;
+use super::{BugResult, ExampleSize, MAX_MEDIAN_FAULTS, MAX_MEDIAN_OPERATIONS, Medians};
+#[doc(hidden)]
+pub use crate::compat::in_planted_bugs_describe::*;
+use netsplit_campaign::statistics::wilson_interval;
 use netsplit_report::table::{Row, Table};
 
 const COLUMNS: [&str; 20] = [
@@ -32,56 +34,59 @@ const COLUMNS: [&str; 20] = [
 ];
 
 /// A table without rows.
-pub fn empty() -> Table {
+pub fn empty_table() -> Table {
     Table::new(&COLUMNS)
 }
 
 /// How a bug fared, and its witness where one was looked for. An empty cell is not known, a wait longer than a block, or not
 /// asked for.
-pub fn row(bug_result: &BugResult, witness: Option<Witness>) -> Vec<String> {
-    let known = |value: Option<u64>| value.map(|value| value.to_string()).unwrap_or_default();
+pub fn row(bug_result: &BugResult, example: Option<ExampleSize>) -> Vec<String> {
+    let or_empty = |value: Option<u64>| value.map(|value| value.to_string()).unwrap_or_default();
     let bug = bug_result.bug;
-    let (low, high) = wilson(bug_result.found, bug_result.seeds).unwrap_or((0.0, 1.0));
-    let (from, to) = bug_result.time_to_detection.interval.unwrap_or_default();
+    let (low, high) = wilson_interval(bug_result.found, bug_result.seeds).unwrap_or((0.0, 1.0));
+    let (wait_low, wait_high) = bug_result.time_to_detection.interval.unwrap_or_default();
     let first = bug_result.first.as_ref();
     let mut cells: Vec<String> = [bug.system, bug.twin, bug.workload, bug.nemesis].map(str::to_owned).to_vec();
     cells.extend([
-        first.map(|(_, one)| one.anomaly.clone()).unwrap_or_default(),
+        first.map(|(_, item)| item.anomaly.clone()).unwrap_or_default(),
         bug_result.seeds.to_string(),
         bug_result.found.to_string(),
         format!("{low:.4}"),
         format!("{high:.4}"),
-        known(first.map(|(seed, _)| *seed)),
+        or_empty(first.map(|(seed, _)| *seed)),
         bug_result.time_to_detection.block.to_string(),
         bug_result.time_to_detection.blocks.to_string(),
-        known(bug_result.time_to_detection.median),
-        known(from),
-        known(to),
-        known(witness.map(|one| one.faults as u64)),
-        known(witness.map(|one| one.operations as u64)),
-        witness.map(|one| one.is_minimal.to_string()).unwrap_or_default(),
+        or_empty(bug_result.time_to_detection.median),
+        or_empty(wait_low),
+        or_empty(wait_high),
+        or_empty(example.map(|item| item.faults as u64)),
+        or_empty(example.map(|item| item.operations as u64)),
+        example.map(|item| item.is_minimal.to_string()).unwrap_or_default(),
         bug_result.alarms.0.to_string(),
-        bug_result.is_right().to_string(),
+        bug_result.passed().to_string(),
     ]);
     cells
 }
 
 /// Whether a row is that of a bug.
-pub fn is_of(row: Row<'_>, bug: &Bug) -> bool {
+pub fn is_row_for(row: Row<'_>, bug: &Bug) -> bool {
     [row.text("bug"), row.text("workload"), row.text("nemesis")] == [bug.system, bug.workload, bug.nemesis]
 }
 
 /// A table with the rows of `newer` in place of its own of the same bugs, in the order of the bugs. What is no bug any more has
 /// no row.
-pub fn renewed(older: &Table, newer: &Table) -> Table {
-    let of = |table: &Table, bug: &Bug| {
-        let at = table.rows().position(|row| is_of(row, bug))?;
-        (table.head == COLUMNS).then(|| table.rows[at].clone())
+pub fn merge_tables(older: &Table, newer: &Table) -> Table {
+    let find_row = |table: &Table, bug: &Bug| {
+        let index = table.rows().position(|row| is_row_for(row, bug))?;
+        (table.head == COLUMNS).then(|| table.rows[index].clone())
     };
-    Table { rows: BUGS.iter().filter_map(|bug| of(newer, bug).or_else(|| of(older, bug))).collect(), ..empty() }
+    Table {
+        rows: BUGS.iter().filter_map(|bug| find_row(newer, bug).or_else(|| find_row(older, bug))).collect(),
+        ..empty_table()
+    }
 }
 
-const HEAD: [&str; 8] = [
+const DISPLAY_COLUMNS: [&str; 8] = [
     "buggy variant",
     "correct implementation",
     "workload, faults",
@@ -93,46 +98,48 @@ const HEAD: [&str; 8] = [
 ];
 
 /// A table for people.
-pub fn people(table: &Table) -> Table {
-    Table { rows: table.rows().map(|row| person(row).to_vec()).collect(), ..Table::new(&HEAD) }
+pub fn display_table(table: &Table) -> Table {
+    Table { rows: table.rows().map(|row| display_row(row).to_vec()).collect(), ..Table::new(&DISPLAY_COLUMNS) }
 }
 
-fn person(row: Row<'_>) -> [String; 8] {
-    let witness = match [row.text("witness_faults"), row.text("witness_operations")] {
+fn display_row(row: Row<'_>) -> [String; 8] {
+    let example = match [row.text("witness_faults"), row.text("witness_operations")] {
         ["", _] => "–".to_owned(),
         [faults, operations] => {
-            let rest = if row.text("witness_minimal") == "true" { "" } else { ", not minimal" };
-            let many = |count: &str, what: &str| format!("{count} {what}{}", if count == "1" { "" } else { "s" });
-            format!("{}, {}{rest}", many(faults, "fault"), many(operations, "operation"))
+            let minimality_note = if row.text("witness_minimal") == "true" { "" } else { ", not minimal" };
+            let format_count =
+                |count: &str, noun: &str| format!("{count} {noun}{}", if count == "1" { "" } else { "s" });
+            format!("{}, {}{minimality_note}", format_count(faults, "fault"), format_count(operations, "operation"))
         }
     };
-    let alarms = match row.text("alarms") {
+    let false_positives = match row.text("alarms") {
         "0" => "none".to_owned(),
-        some => format!("FAILED in {some} of {}", row.text("seeds")),
+        failed_runs => format!("FAILED in {failed_runs} of {}", row.text("seeds")),
     };
     [
         row.text("bug").into(),
         row.text("twin").into(),
         format!("{}, {}", row.text("workload"), row.text("nemesis").replace(',', "+")),
-        shown(row),
+        format_anomaly(row),
         format!("{} of {}", row.text("found"), row.text("seeds")),
-        waited(row),
-        witness,
-        alarms,
+        format_seeds_needed(row),
+        example,
+        false_positives,
     ]
 }
 
 /// The anomaly that it was first found by.
-fn shown(row: Row<'_>) -> String {
+fn format_anomaly(row: Row<'_>) -> String {
     if !row.text("anomaly").is_empty() {
         return row.text("anomaly").to_owned();
     }
-    let known = BUGS.iter().find(|bug| is_of(row, bug)).map_or_else(String::new, |bug| bug.anomalies.join(" or "));
-    format!("MISSED ({known})")
+    let expected =
+        BUGS.iter().find(|bug| is_row_for(row, bug)).map_or_else(String::new, |bug| bug.anomalies.join(" or "));
+    format!("MISSED ({expected})")
 }
 
 /// `3 (2–5)`: the median, and its 95 % interval, which takes six blocks.
-fn waited(row: Row<'_>) -> String {
+fn format_seeds_needed(row: Row<'_>) -> String {
     let cell = |column| match row.text(column) {
         "" => format!(">{}", row.text("block")),
         wait => wait.to_owned(),
@@ -144,33 +151,41 @@ fn waited(row: Row<'_>) -> String {
 }
 
 /// How a bug fared, on one line, as soon as it is known.
-pub fn line(bug_result: &BugResult) -> String {
-    let table = Table { rows: vec![row(bug_result, None)], ..empty() };
-    let [.., shown, found, _, _, alarms] = table.rows().next().map(person).expect("the table has one row");
-    let first =
-        bug_result.alarms.1.as_ref().map(|(seed, one)| format!(" (first: {one} in seed {seed})")).unwrap_or_default();
+pub fn progress_line(bug_result: &BugResult) -> String {
+    let table = Table { rows: vec![row(bug_result, None)], ..empty_table() };
+    let [.., anomaly, detections, _, _, false_positives] =
+        table.rows().next().map(display_row).expect("the table has one row");
+    let first_false_positive = bug_result
+        .alarms
+        .1
+        .as_ref()
+        .map(|(seed, signature)| format!(" (first: {signature} in seed {seed})"))
+        .unwrap_or_default();
     let Bug { system, twin, workload, nemesis, .. } = bug_result.bug;
-    format!("{system} ({workload}, {nemesis}): {shown} in {found} seeds; false positives in {twin}: {alarms}{first}")
+    format!(
+        "{system} ({workload}, {nemesis}): {anomaly} in {detections} seeds; false positives in {twin}: {false_positives}{first_false_positive}"
+    )
 }
 
 /// How the bugs and their twins fared, and how large the witnesses are, a line each.
 pub fn summary(table: &Table) -> Vec<String> {
     let count = |column: &str, is_zero: bool| table.rows().filter(|row| (row.text(column) == "0") == is_zero).count();
-    let (all, missed, alarms) = (table.rows.len(), count("found", true), count("alarms", false));
-    let found = all - missed;
+    let (total, missed, false_positives) = (table.rows.len(), count("found", true), count("alarms", false));
+    let detected = total - missed;
     let variants: BTreeSet<&str> = table.rows().map(|row| row.text("bug")).collect();
     let bugs = crate::report::count(variants.len(), "bug");
     // A variant has several rows if it is tested with several workloads.
-    let subject = if variants.len() == all { bugs } else { format!("{all} tests of {bugs}") };
-    let mut lines = vec![format!("{subject}: {found} found, {missed} missed, {alarms} with false positives.")];
-    let witnesses: Vec<Witness> = table.rows().filter_map(witness).collect();
-    lines.extend(Medians::of(&witnesses).map(|medians| {
+    let subject = if variants.len() == total { bugs } else { format!("{total} tests of {bugs}") };
+    let mut lines =
+        vec![format!("{subject}: {detected} found, {missed} missed, {false_positives} with false positives.")];
+    let examples: Vec<ExampleSize> = table.rows().filter_map(parse_example_size).collect();
+    lines.extend(Medians::from_examples(&examples).map(|medians| {
         format!(
-            "The median smallest example has {} and {}, which {} the target of at most {MOST_FAULTS} faults and \
-             {MOST_OPERATIONS} operations. {} of {} examples are minimal.",
+            "The median smallest example has {} and {}, which {} the target of at most {MAX_MEDIAN_FAULTS} faults and \
+             {MAX_MEDIAN_OPERATIONS} operations. {} of {} examples are minimal.",
             crate::report::count(medians.faults, "fault"),
             crate::report::count(medians.operations, "operation"),
-            if medians.are_small() { "meets" } else { "misses" },
+            if medians.meet_targets() { "meets" } else { "misses" },
             medians.minimal,
             medians.witnesses
         )
@@ -178,10 +193,10 @@ pub fn summary(table: &Table) -> Vec<String> {
     lines
 }
 
-fn witness(row: Row<'_>) -> Option<Witness> {
+fn parse_example_size(row: Row<'_>) -> Option<ExampleSize> {
     let size = |column| row.text(column).parse().ok();
     let is_minimal = row.text("witness_minimal") == "true";
-    Some(Witness { faults: size("witness_faults")?, operations: size("witness_operations")?, is_minimal })
+    Some(ExampleSize { faults: size("witness_faults")?, operations: size("witness_operations")?, is_minimal })
 }
 
 /// The page for people.
@@ -189,11 +204,11 @@ pub fn markdown(table: &Table, skipped: &[String]) -> String {
     let mut text = format!(
         "{INTRODUCTION}\n{}\n\n{}\n## Columns\n\n{METHOD}",
         summary(table).join("\n\n"),
-        people(table).markdown(),
+        display_table(table).markdown(),
     );
     if !skipped.is_empty() {
         text.push_str("\nNot run:\n\n");
-        text.extend(skipped.iter().map(|one| format!("- {}\n", crate::report::escaped_for_markdown(one))));
+        text.extend(skipped.iter().map(|message| format!("- {}\n", crate::report::escaped_for_markdown(message))));
     }
     text
 }
@@ -225,25 +240,29 @@ const METHOD: &str = "\
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::planted_bugs::Runs;
+    use crate::planted_bugs::SignaturesByCell;
     use crate::planted_bugs::bugs::BUGS;
 
     /// How a bug fared that no seed found.
-    fn missed(bug: usize) -> BugResult {
-        BugResult::of(BUGS[bug], &Runs::from(BUGS[bug].cells().map(|cell| (cell, vec![Vec::new(); 6]))))
+    fn missed_result(bug_index: usize) -> BugResult {
+        BugResult::from_runs(
+            BUGS[bug_index],
+            &SignaturesByCell::from(BUGS[bug_index].cells().map(|cell| (cell, vec![Vec::new(); 6]))),
+        )
     }
 
     /// The table of so many bugs that no seed found, with witnesses of such sizes.
     fn table(sizes: &[(usize, usize)]) -> Table {
-        let row =
-            |(bug, &(faults, operations))| row(&missed(bug), Some(Witness { faults, operations, is_minimal: true }));
-        Table { rows: sizes.iter().enumerate().map(row).collect(), ..empty() }
+        let row = |(bug, &(faults, operations))| {
+            row(&missed_result(bug), Some(ExampleSize { faults, operations, is_minimal: true }))
+        };
+        Table { rows: sizes.iter().enumerate().map(row).collect(), ..empty_table() }
     }
 
     #[test]
-    fn a_missed_bug_is_told_on_one_line_with_what_it_is_known_for() {
+    fn missed_bug_line_lists_the_expected_anomalies() {
         let start = "redis-stale-cache (register, none): MISSED (stale-read or non-linearizable) in 0 of 6 seeds";
-        let description = line(&missed(0));
+        let description = progress_line(&missed_result(0));
         assert!(
             description.starts_with(start) && description.ends_with("; false positives in redis: none"),
             "{description}"
@@ -251,13 +270,18 @@ mod tests {
     }
 
     #[test]
-    fn the_summary_tells_what_was_missed_and_whether_the_median_witness_is_small() {
-        let [bug_result, small] = summary(&table(&[(1, 3), (2, 8), (0, 900)])).try_into().expect("there are two lines");
-        assert_eq!(bug_result, "3 bugs: 0 found, 3 missed, 0 with false positives.");
+    fn summary_reports_missed_bugs_and_median_example_size() {
+        let [counts_line, size_line] =
+            summary(&table(&[(1, 3), (2, 8), (0, 900)])).try_into().expect("there are two lines");
+        assert_eq!(counts_line, "3 bugs: 0 found, 3 missed, 0 with false positives.");
         let description = "1 fault and 8 operations, which meets the target of at most 3 faults and 8 operations. 3 of 3 examples are minimal.";
-        assert_eq!(small, format!("The median smallest example has {description}"));
+        assert_eq!(size_line, format!("The median smallest example has {description}"));
         assert!(summary(&table(&[(4, 1)]))[1].contains("4 faults and 1 operation, which misses the target"));
-        assert_eq!(summary(&Table { rows: vec![row(&missed(0), None)], ..empty() }).len(), 1, "nothing was shrunk");
+        assert_eq!(
+            summary(&Table { rows: vec![row(&missed_result(0), None)], ..empty_table() }).len(),
+            1,
+            "nothing was shrunk"
+        );
     }
 
     #[test]
@@ -268,16 +292,16 @@ mod tests {
     }
 
     #[test]
-    fn newer_rows_take_the_place_of_the_same_bugs_and_the_others_stay() {
+    fn newer_rows_replace_only_the_rows_of_the_same_bugs() {
         let (older, second) = (table(&[(1, 1), (2, 2), (3, 3)]), table(&[(0, 0), (9, 9)]).rows.remove(1));
-        let mut strange = older.clone();
-        strange.rows[0][0] = "no bug any more".into();
+        let mut with_unknown_bug = older.clone();
+        with_unknown_bug.rows[0][0] = "no bug any more".into();
         let faults = |older: &Table| {
-            let table = renewed(older, &Table { rows: vec![second.clone()], ..empty() });
+            let table = merge_tables(older, &Table { rows: vec![second.clone()], ..empty_table() });
             table.rows().map(|row| row.text("witness_faults").to_owned()).collect::<Vec<_>>()
         };
         assert_eq!(faults(&older), ["1", "9", "3"]);
-        assert_eq!(faults(&strange), ["9", "3"]);
+        assert_eq!(faults(&with_unknown_bug), ["9", "3"]);
         assert_eq!(faults(&Table::new(&["bug", "workload"])), ["9"], "a table with different columns is ignored");
     }
 }

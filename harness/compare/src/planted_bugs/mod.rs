@@ -16,20 +16,22 @@ use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::time::Duration;
 
+#[doc(hidden)]
+pub use crate::compat::in_planted_bugs::*;
 use crate::judge::signature::Signature;
 use crate::registry::Registry;
 use crate::shrink::Size;
 use bugs::Bug;
-use netsplit_campaign::cell::{self, Cell, Draw};
-use netsplit_campaign::jobs::{Halted, Jobs};
+use netsplit_campaign::cell::{self, Cell, RunParams};
+use netsplit_campaign::jobs::{Jobs, JobsError};
 use netsplit_campaign::statistics::{TimeToDetection, time_to_detection};
-use netsplit_campaign::{NotRun, counterexamples};
+use netsplit_campaign::{SweepError, counterexamples};
 
 /// The length of a run's main phase: shorter runs miss what takes several faults.
-const LENGTH: Duration = Duration::from_secs(15);
+const RUN_LENGTH: Duration = Duration::from_secs(15);
 
 /// What every run of a cell showed, seed by seed from zero: a bug's, or that of a twin, which may be that of several bugs.
-pub type Runs = BTreeMap<Cell, Vec<Vec<Signature>>>;
+pub type SignaturesByCell = BTreeMap<Cell, Vec<Vec<Signature>>>;
 
 impl Bug {
     /// Its own cell, and its twin's.
@@ -38,41 +40,41 @@ impl Bug {
     }
 
     /// The first of these findings by which it shows.
-    pub(crate) fn shows_in(&self, signatures: &[Signature]) -> Option<Signature> {
-        signatures.iter().find(|one| self.shows(one)).cloned()
+    pub(crate) fn find_detection(&self, signatures: &[Signature]) -> Option<Signature> {
+        signatures.iter().find(|signature| self.is_detected_by(signature)).cloned()
     }
 
-    /// The first of the seeds up to `last` in which it shows, and how.
-    pub fn first(&self, last: u64, registry: &Registry) -> Result<Option<(u64, Signature)>, NotRun> {
-        let [own, _] = self.cells();
-        for seed in 0..=last {
-            if let Some(shown) = self.shows_in(&draw(&own, seed).trial(registry)?.signatures()) {
-                return Ok(Some((seed, shown)));
+    /// The first of the seeds up to `last_seed` in which it shows, and how.
+    pub fn first_detection(&self, last_seed: u64, registry: &Registry) -> Result<Option<(u64, Signature)>, SweepError> {
+        let [buggy_cell, _] = self.cells();
+        for seed in 0..=last_seed {
+            if let Some(signature) = self.find_detection(&params(&buggy_cell, seed).run(registry)?.signatures()) {
+                return Ok(Some((seed, signature)));
             }
         }
         Ok(None)
     }
 }
 
-fn draw(cell: &Cell, seed: u64) -> Draw {
-    Draw { cell: cell.clone(), size: cell::RunSize::of_length(LENGTH), seed, cluster: None }
+fn params(cell: &Cell, seed: u64) -> RunParams {
+    RunParams { cell: cell.clone(), size: cell::RunSize::with_length(RUN_LENGTH), seed, cluster: None }
 }
 
 /// Looks for a bug with so many seeds, in what `runs` has not yet of it and its twin.
-pub fn look_for(
+pub fn test_bug(
     bug: Bug,
     seeds: u64,
-    runs: &mut Runs,
+    runs: &mut SignaturesByCell,
     registry: &Registry,
     jobs: &Jobs<'_>,
-) -> Result<BugResult, Halted<NotRun>> {
+) -> Result<BugResult, JobsError<SweepError>> {
     for cell in bug.cells() {
         if let Entry::Vacant(missing) = runs.entry(cell) {
-            let draws: Vec<Draw> = (0..seeds).map(|seed| draw(missing.key(), seed)).collect();
-            missing.insert(jobs.all(&draws, |draw| Ok(draw.trial(registry)?.signatures()))?);
+            let seed_runs: Vec<RunParams> = (0..seeds).map(|seed| params(missing.key(), seed)).collect();
+            missing.insert(jobs.try_map(&seed_runs, |draw| Ok(draw.run(registry)?.signatures()))?);
         }
     }
-    Ok(BugResult::of(bug, runs))
+    Ok(BugResult::from_runs(bug, runs))
 }
 
 /// Its name in version 0.1.0.
@@ -98,35 +100,37 @@ pub struct BugResult {
 
 impl BugResult {
     /// Counts what the runs of `bug` and its twin showed.
-    pub fn of(bug: Bug, runs: &Runs) -> BugResult {
-        let [own, twin] = bug.cells().map(|cell| runs[&cell].as_slice());
-        let shown: Vec<Option<Signature>> = own.iter().map(|signatures| bug.shows_in(signatures)).collect();
-        let first = |shown: &[Option<Signature>]| {
-            let mut all = shown.iter().enumerate();
-            all.find_map(|(seed, one)| one.clone().map(|one| (seed as u64, one)))
+    pub fn from_runs(bug: Bug, runs: &SignaturesByCell) -> BugResult {
+        let [buggy_runs, correct_runs] = bug.cells().map(|cell| runs[&cell].as_slice());
+        let detections: Vec<Option<Signature>> =
+            buggy_runs.iter().map(|signatures| bug.find_detection(signatures)).collect();
+        let first_finding = |detections: &[Option<Signature>]| {
+            let mut by_seed = detections.iter().enumerate();
+            by_seed.find_map(|(seed, signature)| signature.clone().map(|signature| (seed as u64, signature)))
         };
-        let hits: Vec<bool> = shown.iter().map(Option::is_some).collect();
-        let alarms: Vec<Option<Signature>> = twin.iter().map(|signatures| signatures.first().cloned()).collect();
-        let count = |shown: &[Option<Signature>]| shown.iter().flatten().count() as u64;
+        let hits: Vec<bool> = detections.iter().map(Option::is_some).collect();
+        let false_positives: Vec<Option<Signature>> =
+            correct_runs.iter().map(|signatures| signatures.first().cloned()).collect();
+        let count = |detections: &[Option<Signature>]| detections.iter().flatten().count() as u64;
         BugResult {
             bug,
-            seeds: own.len() as u64,
-            found: count(&shown),
-            first: first(&shown),
+            seeds: buggy_runs.len() as u64,
+            found: count(&detections),
+            first: first_finding(&detections),
             time_to_detection: time_to_detection(&hits),
-            alarms: (count(&alarms), first(&alarms)),
+            alarms: (count(&false_positives), first_finding(&false_positives)),
         }
     }
 
     /// Found, and its twin is silent.
-    pub fn is_right(&self) -> bool {
+    pub fn passed(&self) -> bool {
         self.found > 0 && self.alarms.0 == 0
     }
 }
 
 /// A bug's smallest witness.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Witness {
+pub struct ExampleSize {
     /// How many faults it has.
     pub faults: usize,
     /// How many operations, beside those of its set-up and the final reads.
@@ -136,10 +140,10 @@ pub struct Witness {
 }
 
 /// The most faults that the median witness is to have.
-pub const MOST_FAULTS: usize = 3;
+pub const MAX_MEDIAN_FAULTS: usize = 3;
 
 /// The most operations that it is to have.
-pub const MOST_OPERATIONS: usize = 8;
+pub const MAX_MEDIAN_OPERATIONS: usize = 8;
 
 /// How large the witnesses of all bugs are.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -156,40 +160,45 @@ pub struct Medians {
 
 impl Medians {
     /// Of these witnesses; `None` of none. Of two middle ones the larger is taken.
-    pub fn of(witnesses: &[Witness]) -> Option<Medians> {
-        let median = |size: fn(&Witness) -> usize| {
-            let mut sizes: Vec<usize> = witnesses.iter().map(size).collect();
+    pub fn from_examples(examples: &[ExampleSize]) -> Option<Medians> {
+        let median = |size: fn(&ExampleSize) -> usize| {
+            let mut sizes: Vec<usize> = examples.iter().map(size).collect();
             sizes.sort_unstable();
             sizes.get(sizes.len() / 2).copied()
         };
         Some(Medians {
-            witnesses: witnesses.len(),
-            minimal: witnesses.iter().filter(|witness| witness.is_minimal).count(),
-            faults: median(|witness| witness.faults)?,
-            operations: median(|witness| witness.operations)?,
+            witnesses: examples.len(),
+            minimal: examples.iter().filter(|example| example.is_minimal).count(),
+            faults: median(|example| example.faults)?,
+            operations: median(|example| example.operations)?,
         })
     }
 
     /// Whether they are as small as they are to be.
-    pub fn are_small(&self) -> bool {
-        self.faults <= MOST_FAULTS && self.operations <= MOST_OPERATIONS
+    pub fn meet_targets(&self) -> bool {
+        self.faults <= MAX_MEDIAN_FAULTS && self.operations <= MAX_MEDIAN_OPERATIONS
     }
 }
 
 /// As many candidates does the search for a witness ask about.
-pub const MOST_CANDIDATES: usize = 4000;
+pub const MAX_CANDIDATES: usize = 4000;
 
 /// Shrinks the first run that found a bug; `None` if none did.
-pub fn witness(
+pub fn shrink_example(
     bug_result: &BugResult,
     registry: &Registry,
-    stop: &(dyn Fn() -> bool + Sync),
-) -> Result<Option<Witness>, NotRun> {
+    should_stop: &(dyn Fn() -> bool + Sync),
+) -> Result<Option<ExampleSize>, SweepError> {
     let Some((seed, signature)) = &bug_result.first else { return Ok(None) };
-    let [own, _] = bug_result.bug.cells();
-    let shrunk = counterexamples::smallest(draw(&own, *seed).trial(registry)?, signature, MOST_CANDIDATES, stop)?;
-    let size = Size::of(&shrunk.trial.case);
-    Ok(Some(Witness { faults: size.faults, operations: size.operations, is_minimal: shrunk.is_minimal }))
+    let [buggy_cell, _] = bug_result.bug.cells();
+    let shrunk = counterexamples::shrink_bounded(
+        params(&buggy_cell, *seed).run(registry)?,
+        signature,
+        MAX_CANDIDATES,
+        should_stop,
+    )?;
+    let size = Size::from_plan(&shrunk.trial.case);
+    Ok(Some(ExampleSize { faults: size.faults, operations: size.operations, is_minimal: shrunk.is_minimal }))
 }
 
 #[cfg(test)]
@@ -202,29 +211,32 @@ mod tests {
         vec![Signature { system: "a".into(), checker: "c".into(), anomaly: anomaly.into() }]
     }
 
-    fn bug_result(own: Vec<Vec<Signature>>, twin: Vec<Vec<Signature>>) -> BugResult {
-        let [bug, right] = BUG.cells();
-        BugResult::of(BUG, &Runs::from([(bug, own), (right, twin)]))
+    fn bug_result(buggy_runs: Vec<Vec<Signature>>, correct_runs: Vec<Vec<Signature>>) -> BugResult {
+        let [buggy_cell, correct_cell] = BUG.cells();
+        BugResult::from_runs(BUG, &SignaturesByCell::from([(buggy_cell, buggy_runs), (correct_cell, correct_runs)]))
     }
 
     #[test]
-    fn the_median_witness_is_held_to_three_faults_and_eight_operations() {
-        let witness = |faults, operations, is_minimal| Witness { faults, operations, is_minimal };
-        assert_eq!(Medians::of(&[]), None);
-        let small = Medians::of(&[witness(0, 900, false), witness(9, 1, true), witness(3, 8, true)]);
+    fn median_example_target_is_three_faults_and_eight_operations() {
+        let example = |faults, operations, is_minimal| ExampleSize { faults, operations, is_minimal };
+        assert_eq!(Medians::from_examples(&[]), None);
+        let small = Medians::from_examples(&[example(0, 900, false), example(9, 1, true), example(3, 8, true)]);
         assert_eq!(small, Some(Medians { witnesses: 3, minimal: 2, faults: 3, operations: 8 }));
-        assert!(small.is_some_and(|medians| medians.are_small()));
-        let large = Medians::of(&[witness(0, 8, true), witness(0, 9, true)]);
-        assert_eq!(large.map(|medians| (medians.operations, medians.are_small())), Some((9, false)));
+        assert!(small.is_some_and(|medians| medians.meet_targets()));
+        let large = Medians::from_examples(&[example(0, 8, true), example(0, 9, true)]);
+        assert_eq!(large.map(|medians| (medians.operations, medians.meet_targets())), Some((9, false)));
     }
 
     #[test]
-    fn another_anomaly_does_not_count_as_the_bug_but_any_counts_as_an_alarm() {
-        let other = bug_result(vec![vec![], signature("stuck")], vec![vec![], vec![]]);
-        assert_eq!((other.found, other.first.clone(), other.is_right()), (0, None, false));
-        let found = bug_result(vec![vec![], signature("lost")], vec![vec![], vec![]]);
-        assert_eq!((found.found, found.first.as_ref().map(|(seed, _)| *seed), found.is_right()), (1, Some(1), true));
-        let alarmed = bug_result(vec![signature("lost"); 2], vec![vec![], signature("stuck")]);
-        assert_eq!((alarmed.alarms.0, alarmed.is_right()), (1, false));
+    fn unexpected_anomaly_is_not_a_detection_but_is_a_false_positive() {
+        let unexpected = bug_result(vec![vec![], signature("stuck")], vec![vec![], vec![]]);
+        assert_eq!((unexpected.found, unexpected.first.clone(), unexpected.passed()), (0, None, false));
+        let detected = bug_result(vec![vec![], signature("lost")], vec![vec![], vec![]]);
+        assert_eq!(
+            (detected.found, detected.first.as_ref().map(|(seed, _)| *seed), detected.passed()),
+            (1, Some(1), true)
+        );
+        let false_positive = bug_result(vec![signature("lost"); 2], vec![vec![], signature("stuck")]);
+        assert_eq!((false_positive.alarms.0, false_positive.passed()), (1, false));
     }
 }

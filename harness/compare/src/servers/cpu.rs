@@ -8,21 +8,23 @@ const TICK: Duration = Duration::from_millis(10);
 
 /// A moment, by the CPU time that was taken up to it.
 #[derive(Clone, Copy)]
-pub(super) struct Cpu(Duration);
+pub(super) struct CpuInstant(Duration);
 
-impl Cpu {
-    pub(super) fn now() -> Cpu {
-        Cpu(fs::read_to_string("/proc/self/stat").ok().and_then(|stat| taken(&stat)).unwrap_or_default())
+impl CpuInstant {
+    pub(super) fn now() -> CpuInstant {
+        CpuInstant(
+            fs::read_to_string("/proc/self/stat").ok().and_then(|stat| parse_cpu_time(&stat)).unwrap_or_default(),
+        )
     }
 
     /// What was taken since then.
     pub(super) fn elapsed(self) -> Duration {
-        Cpu::now().0.saturating_sub(self.0)
+        CpuInstant::now().0.saturating_sub(self.0)
     }
 }
 
 /// The fields 14 to 17 of `proc(5)`. The second one is the program's name, which may have spaces.
-fn taken(stat: &str) -> Option<Duration> {
+fn parse_cpu_time(stat: &str) -> Option<Duration> {
     let (_, after_name) = stat.rsplit_once(')')?;
     let times = after_name.split_whitespace().skip(11).take(4);
     let ticks: u32 = times.map(|ticks| ticks.parse::<u32>().ok()).sum::<Option<u32>>()?;
@@ -34,9 +36,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_time_of_children_is_counted_too() {
+    fn includes_cpu_time_of_children() {
         let stat = "42 (a b) c) S 1 1 1 0 -1 4194560 100 200 0 0 150 50 300 100 20 0 1 0 999 0 0";
-        assert_eq!(taken(stat), Some(Duration::from_secs(6)));
-        assert_eq!(taken("nothing"), None);
+        assert_eq!(parse_cpu_time(stat), Some(Duration::from_secs(6)));
+        assert_eq!(parse_cpu_time("nothing"), None);
     }
 }

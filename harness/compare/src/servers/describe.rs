@@ -4,43 +4,48 @@
 use maud::{Markup, html};
 use netsplit_checker::escape;
 
-use super::{Runs, ServerResult};
-use crate::cluster::ready_made::{ReadyMade, Source};
+use super::{SeedResults, ServerResult};
+use crate::cluster::ready_made::{BuiltInServer, Citation};
+#[doc(hidden)]
+pub use crate::compat::in_servers_describe::*;
 use crate::costs::{self, Downtime};
-use crate::report::layout::coded;
+use crate::report::layout::render_inline_code;
 use crate::report::{count, escaped_for_markdown};
 use crate::shrink::Size;
 use netsplit_report::table::{Row, Table};
 
 /// The table for other programs, and the page, in the folder of the comparison.
-pub const TABLE: &str = "servers.csv";
-/// See [`TABLE`].
-pub const PAGE: &str = "servers.md";
+pub const TABLE_FILE: &str = "servers.csv";
+/// See [`TABLE_FILE`].
+pub const PAGE_FILE: &str = "servers.md";
 
-/// What a server costs, in the order of [`costs::HEADS`].
-const COSTS: [&str; 3] = ["machines", "outage", "far_write"];
+/// What a server costs, in the order of [`costs::HEADINGS`].
+const COST_COLUMNS: [&str; 3] = ["machines", "outage", "far_write"];
 
 /// A table with the one row of a server. An empty cell is not known.
 pub fn row(result: &ServerResult) -> Table {
     let ServerResult { server, version, date, runs, smallest, holds, costs } = result;
-    let size = smallest.as_ref().map(|shrunk| Size::of(&shrunk.trial.case));
+    let size = smallest.as_ref().map(|shrunk| Size::from_plan(&shrunk.trial.case));
     let families = smallest.iter().flat_map(|shrunk| &shrunk.trial.case.schedule).map(|step| step.fault.family());
-    let own = [
+    let server_cells = [
         ("system", server.name.to_owned()),
         ("version", version.clone()),
         ("date", date.clone()),
         ("faults", families.collect::<Vec<_>>().join("+")),
         ("operations", or_empty(size.map(|size| size.operations))),
         ("minimal", or_empty(smallest.as_ref().map(|shrunk| shrunk.is_minimal))),
-        ("holds", or_empty(holds.as_ref().map(|(other, _)| other.name))),
+        ("holds", or_empty(holds.as_ref().map(|(stronger, _)| stronger.name))),
     ];
-    let own = own.into_iter().chain(COSTS.into_iter().zip(costs.clone())).map(|(name, cell)| (name.to_owned(), cell));
-    let of_other = cells("holds_", holds.as_ref().map(|(_, runs)| runs));
-    let (head, cells) = own.chain(cells("", Some(runs))).chain(of_other).unzip();
+    let server_cells = server_cells
+        .into_iter()
+        .chain(COST_COLUMNS.into_iter().zip(costs.clone()))
+        .map(|(name, cell)| (name.to_owned(), cell));
+    let stronger_cells = run_cells("holds_", holds.as_ref().map(|(_, runs)| runs));
+    let (head, cells) = server_cells.chain(run_cells("", Some(runs))).chain(stronger_cells).unzip();
     Table { head, rows: vec![cells] }
 }
 
-fn cells(prefix: &str, runs: Option<&Runs>) -> [(String, String); 6] {
+fn run_cells(prefix: &str, runs: Option<&SeedResults>) -> [(String, String); 6] {
     let first = runs.and_then(|runs| runs.first.as_ref());
     [
         ("judged", or_empty(runs.map(|runs| runs.judged))),
@@ -57,34 +62,34 @@ fn or_empty(value: Option<impl ToString>) -> String {
     value.map(|value| value.to_string()).unwrap_or_default()
 }
 
-/// The rows of `older`, with those of `made` in the place of the same versions of the same servers.
-pub fn renewed(older: &Table, made: &Table) -> Table {
-    if older.head != made.head {
-        return made.clone();
+/// The rows of `older`, with those of `newer` in the place of the same versions of the same servers.
+pub fn merge_tables(older: &Table, newer: &Table) -> Table {
+    if older.head != newer.head {
+        return newer.clone();
     }
-    let others = older.rows.iter().filter(|row| !made.rows.iter().any(|new| new[..2] == row[..2]));
-    let mut rows: Vec<_> = others.chain(&made.rows).cloned().collect();
+    let retained_rows = older.rows.iter().filter(|row| !newer.rows.iter().any(|new_row| new_row[..2] == row[..2]));
+    let mut rows: Vec<_> = retained_rows.chain(&newer.rows).cloned().collect();
     rows.sort_by_key(|row| (super::servers().position(|server| server.name == row[0]), row[1].clone()));
-    Table { head: made.head.clone(), rows }
+    Table { head: newer.head.clone(), rows }
 }
 
 /// A row, with what is known of its server.
-struct Measured<'t> {
+struct ServerRow<'t> {
     row: Row<'t>,
-    server: &'static ReadyMade,
-    published: Source,
+    server: &'static BuiltInServer,
+    published: Citation,
 }
 
-fn measured(table: &Table) -> impl Iterator<Item = Measured<'_>> {
+fn server_rows(table: &Table) -> impl Iterator<Item = ServerRow<'_>> {
     table.rows().filter_map(|row| {
         let server = super::servers().find(|server| server.name == row.text("system"))?;
-        Some(Measured { row, server, published: server.published? })
+        Some(ServerRow { row, server, published: server.published? })
     })
 }
 
-/// The heads of [`Measured::seen`].
-const SEEN: [&str; 3] = ["result", "smallest failing run", "stronger setting"];
-const SOURCES: [&str; 2] = ["documented guarantee", "published finding"];
+/// The heads of [`ServerRow::result_cells`].
+const RESULT_HEADINGS: [&str; 3] = ["result", "smallest failing run", "stronger setting"];
+const SOURCE_HEADINGS: [&str; 2] = ["documented guarantee", "published finding"];
 
 const METHOD: &str = "netsplit ran each unmodified server with the default faults, starting at seed 0, until the published anomaly \
      appeared or the CPU budget ran out. It then shrank the failing run. A stronger setting is a configuration that should prevent the \
@@ -95,28 +100,28 @@ const CAVEATS: &str = "Several servers run with shorter timeouts than their defa
      configuration. A simulated power loss keeps only the data that fsync(2) guarantees, and a real file system may keep more.";
 
 /// For a terminal.
-pub fn people(table: &Table) -> Table {
-    of_each(table, &SEEN, |one| one.seen().to_vec())
+pub fn display_table(table: &Table) -> Table {
+    table_per_server(table, &RESULT_HEADINGS, |server| server.result_cells().to_vec())
 }
 
-fn of_each(table: &Table, heads: &[&str], cells: impl Fn(&Measured<'_>) -> Vec<String>) -> Table {
-    let rows = measured(table).map(|one| [vec![one.name()], cells(&one)].concat()).collect();
-    Table { rows, ..Table::new(&[&["server"], heads].concat()) }
+fn table_per_server(table: &Table, headings: &[&str], cells: impl Fn(&ServerRow<'_>) -> Vec<String>) -> Table {
+    let rows = server_rows(table).map(|server| [vec![server.name()], cells(&server)].concat()).collect();
+    Table { rows, ..Table::new(&[&["server"], headings].concat()) }
 }
 
 /// Renders the page for people: a summary, one section for each finding, the costs and the method.
 pub fn markdown(table: &Table) -> String {
-    let summary = of_each(table, &["result", "seed"], |one| one.summary().to_vec()).markdown();
-    let findings: String = measured(table).map(|one| one.section()).collect();
-    let costs = of_each(table, &costs::HEADS, |one| one.costs().to_vec());
+    let summary = table_per_server(table, &["result", "seed"], |server| server.summary().to_vec()).markdown();
+    let findings: String = server_rows(table).map(|server| server.section()).collect();
+    let costs = table_per_server(table, &costs::HEADINGS, |server| server.costs().to_vec());
     format!(
         "# Published findings in real servers\n\n\
          This page lists known anomalies in well-known servers, and whether netsplit reproduces them.\n\
          Many of these anomalies are documented behavior rather than bugs.\n\n\
          {summary}\n{findings}## Downtime and latency\n\n{}\n{}\n\n## Method\n\n{METHOD}\n\n{CAVEATS}\n\n\
-         `netsplit matrix --servers` runs the installed servers and writes `{TABLE}` and this page.\n\
+         `netsplit matrix --servers` runs the installed servers and writes `{TABLE_FILE}` and this page.\n\
          Add `--only NAME` to measure one server, using the version on your `PATH`.\n\
-         `netsplit matrix --render-only` regenerates this page from `{TABLE}` without running any server.\n",
+         `netsplit matrix --render-only` regenerates this page from `{TABLE_FILE}` without running any server.\n",
         costs.markdown(),
         costs::METHOD,
     )
@@ -142,37 +147,37 @@ pub(crate) fn html(table: &Table) -> Markup {
             h2 #servers { "Real servers" }
             div.scroll tabindex="0" role="group" aria-label="Real servers" {
                 table.choice {
-                    thead { tr { @for name in [&["server"][..], &SOURCES, &SEEN, &costs::HEADS].concat() { th scope="col" { (name) } } } }
-                    tbody { @for one in measured(table) { (one.html()) } }
+                    thead { tr { @for name in [&["server"][..], &SOURCE_HEADINGS, &RESULT_HEADINGS, &costs::HEADINGS].concat() { th scope="col" { (name) } } } }
+                    tbody { @for server in server_rows(table) { (server.html()) } }
                 }
             }
-            p.note { (coded(METHOD)) " " (coded(CAVEATS)) " " a href=(PAGE) { "Installation and reproduction commands" } "." }
+            p.note { (render_inline_code(METHOD)) " " (render_inline_code(CAVEATS)) " " a href=(PAGE_FILE) { "Installation and reproduction commands" } "." }
         }
     }
 }
 
-impl Measured<'_> {
+impl ServerRow<'_> {
     fn html(&self) -> Markup {
         html! {
             tr {
                 th scope="row" { (self.name()) }
-                @for (name, source) in SOURCES.iter().zip(self.sources()) { td data-name=(name) { a href=(source.link) { (coded(source.says)) } } }
-                @for (name, cell) in SEEN.iter().zip(self.seen()) { td data-name=(name) { (cell) } }
-                @for (name, cell) in costs::HEADS.iter().zip(self.costs()) { td data-name=(name) { (cell) } }
+                @for (name, source) in SOURCE_HEADINGS.iter().zip(self.sources()) { td data-name=(name) { a href=(source.link) { (render_inline_code(source.says)) } } }
+                @for (name, cell) in RESULT_HEADINGS.iter().zip(self.result_cells()) { td data-name=(name) { (cell) } }
+                @for (name, cell) in costs::HEADINGS.iter().zip(self.costs()) { td data-name=(name) { (cell) } }
             }
         }
     }
 
-    /// Returns the cells under [`costs::HEADS`].
+    /// Returns the cells under [`costs::HEADINGS`].
     fn costs(&self) -> [String; 3] {
-        let [hosts, downtime, latency] = COSTS.map(|column| self.row.text(column).to_owned());
+        let [hosts, downtime, latency] = COST_COLUMNS.map(|column| self.row.text(column).to_owned());
         [hosts, Downtime::from_stored(&downtime).map_or(downtime, Downtime::label), latency]
     }
 
     /// Returns the result and the seed for the summary table.
     fn summary(&self) -> [String; 2] {
         match self.row.text("anomaly") {
-            "" => [format!("Not reproduced: {}.", self.outcome("")), "–".to_owned()],
+            "" => [format!("Not reproduced: {}.", self.format_outcome("")), "–".to_owned()],
             anomaly => [explanation(anomaly).to_owned(), self.row.text("first_seed").to_owned()],
         }
     }
@@ -181,7 +186,7 @@ impl Measured<'_> {
     fn section(&self) -> String {
         let text = |column: &str| escaped_for_markdown(self.row.text(column));
         let result = match self.row.text("anomaly") {
-            "" => format!("**Not reproduced:** {}.", escaped_for_markdown(&self.outcome(""))),
+            "" => format!("**Not reproduced:** {}.", escaped_for_markdown(&self.format_outcome(""))),
             anomaly => format!(
                 "**{}** Seed {} reproduces this anomaly ({}).",
                 explanation(anomaly),
@@ -189,8 +194,8 @@ impl Measured<'_> {
                 text("anomaly"),
             ),
         };
-        let link = |Source { says, link }: Source| format!("[{says}]({link})");
-        let [_, smallest, stronger] = self.seen().map(|cell| escaped_for_markdown(&cell));
+        let link = |Citation { says, link }: Citation| format!("[{says}]({link})");
+        let [_, smallest, stronger] = self.result_cells().map(|cell| escaped_for_markdown(&cell));
         let details = [
             ("Published finding", link(self.published)),
             ("Documented guarantee", link(self.server.promised)),
@@ -213,20 +218,20 @@ impl Measured<'_> {
         format!("{} {} ({})", self.server.server.name, self.row.text("version"), self.server.name)
     }
 
-    fn sources(&self) -> [Source; 2] {
+    fn sources(&self) -> [Citation; 2] {
         [self.server.promised, self.published]
     }
 
-    fn seen(&self) -> [String; 3] {
-        let here = format!("{} ({} s of CPU)", self.outcome(""), self.row.text("cpu_seconds"));
-        let holds = match self.row.text("holds") {
+    fn result_cells(&self) -> [String; 3] {
+        let result = format!("{} ({} s of CPU)", self.format_outcome(""), self.row.text("cpu_seconds"));
+        let stronger_result = match self.row.text("holds") {
             "" => "–".to_owned(),
-            other => format!("{other}: {}", self.outcome("holds_")),
+            setting => format!("{setting}: {}", self.format_outcome("holds_")),
         };
-        [here, self.smallest(), holds]
+        [result, self.format_smallest_run(), stronger_result]
     }
 
-    fn outcome(&self, prefix: &str) -> String {
+    fn format_outcome(&self, prefix: &str) -> String {
         let text = |column: &str| self.row.text(&format!("{prefix}{column}"));
         let seeds = count(text("judged").parse::<usize>().unwrap_or_default(), "seed");
         match (text("anomaly"), text("not_run")) {
@@ -239,15 +244,15 @@ impl Measured<'_> {
         }
     }
 
-    fn smallest(&self) -> String {
+    fn format_smallest_run(&self) -> String {
         let Ok(operations) = self.row.text("operations").parse::<usize>() else { return "–".to_owned() };
         let faults = match self.row.text("faults").split_terminator('+').collect::<Vec<_>>().as_slice() {
             [] => "no faults".to_owned(),
-            [one] => format!("1 {one} fault"),
-            many => count(many.len(), "fault"),
+            [family] => format!("1 {family} fault"),
+            families => count(families.len(), "fault"),
         };
-        let more = if self.row.text("minimal") == "true" { "" } else { " (may not be minimal)" };
-        format!("{faults}, {}{more}", count(operations, "operation"))
+        let minimality_note = if self.row.text("minimal") == "true" { "" } else { " (may not be minimal)" };
+        format!("{faults}, {}{minimality_note}", count(operations, "operation"))
     }
 
     /// Programs see the date, and may do other things on another one.
@@ -293,9 +298,9 @@ mod tests {
     #[test]
     fn each_version_of_a_server_keeps_its_own_row() {
         let older = table("postgres,12.3,4,3,G2-item,9,,3,true\npostgres,18.6,5,,,11,,,\n");
-        let shown = people(&renewed(&older, &table("postgres,18.6,20,,,40,,,\n")));
+        let displayed = display_table(&merge_tables(&older, &table("postgres,18.6,20,,,40,,,\n")));
         assert_eq!(
-            shown.rows,
+            displayed.rows,
             [
                 ["PostgreSQL 12.3 (postgres)", "G2-item at seed 3 (9 s of CPU)", "no faults, 3 operations", "–"],
                 ["PostgreSQL 18.6 (postgres)", "no anomaly in 20 seeds (40 s of CPU)", "–", "–"]

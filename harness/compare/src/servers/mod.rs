@@ -15,8 +15,10 @@ pub mod describe;
 use std::process::Command;
 use std::time::Duration;
 
-use crate::cluster::installed;
-use crate::cluster::ready_made::{READY_MADE, ReadyMade};
+use crate::cluster::find_installed_program;
+use crate::cluster::ready_made::{BUILT_IN_CLUSTERS, BuiltInServer};
+#[doc(hidden)]
+pub use crate::compat::in_servers::*;
 use crate::costs;
 use crate::date;
 use crate::judge::Overall;
@@ -27,12 +29,12 @@ use crate::plan::default_mix::choose;
 use crate::plan::{BadConfig, Config};
 use crate::registry::Registry;
 use crate::shrink::{Options, Shrunk, shrink};
-use cpu::Cpu;
-use netsplit_campaign::NotRun;
+use cpu::CpuInstant;
+use netsplit_campaign::SweepError;
 
 /// What runs of the seeds from 0 showed.
 #[derive(Clone, Debug, Default)]
-pub struct Runs {
+pub struct SeedResults {
     /// How many were made.
     pub made: u64,
     /// How many could be judged.
@@ -51,17 +53,17 @@ pub struct Runs {
 #[derive(Clone, Debug)]
 pub struct ServerResult {
     /// The server, as it is said to fail.
-    pub server: ReadyMade,
+    pub server: BuiltInServer,
     /// What the program says of its version.
     pub version: String,
     /// The day that its clocks showed.
     pub date: String,
     /// Its runs, until one broke a promise.
-    pub runs: Runs,
+    pub runs: SeedResults,
     /// The smallest run that does; `None` also where two runs of it differ.
     pub smallest: Option<Shrunk>,
     /// The setting that is said to hold, and its runs.
-    pub holds: Option<(&'static ReadyMade, Runs)>,
+    pub holds: Option<(&'static BuiltInServer, SeedResults)>,
     /// Its machines, its outage when one of them dies, and a write over long links.
     pub costs: [String; 3],
 }
@@ -78,45 +80,66 @@ pub struct Budget<'a> {
 }
 
 /// Those of which a finding is published.
-pub fn servers() -> impl Iterator<Item = &'static ReadyMade> {
-    READY_MADE.iter().filter(|one| one.published.is_some())
+pub fn servers() -> impl Iterator<Item = &'static BuiltInServer> {
+    BUILT_IN_CLUSTERS.iter().filter(|server| server.published.is_some())
 }
 
 /// Looks for what was published of a server.
-pub fn look_for(server: &'static ReadyMade, budget: Budget<'_>, registry: &Registry) -> Result<ServerResult, NotRun> {
-    let (date, third) = (date::today(), budget.cpu / 3);
-    let of = |server: &ReadyMade| registry.with_cluster(&server.cluster().on(&date));
-    let is_last = |runs: &Runs| runs.made >= budget.seeds || (budget.stop)();
-    let story = &server.story;
-    let is_known = |signature: &Signature| story.failures.is_empty() || story.explains(&signature.anomaly).is_some();
-    let runs = run(&of(server), is_known, |runs| runs.broken > 0 || runs.cpu >= third || is_last(runs))?;
-    let options = Options { jobs: 1, budget: third, stop: budget.stop, progress: &|_, _| () };
-    let smallest = runs.first.clone().and_then(|(trial, signature)| shrink(trial, &signature, &options).ok());
-    let is_enough = |others: &Runs| (others.made >= runs.made && others.cpu >= third) || is_last(others);
-    let stronger = story.failures.first().and_then(|failure| server.variant(failure.variant?));
-    let holds = stronger.map(|other| run(&of(other), |_| true, is_enough).map(|runs| (other, runs))).transpose()?;
-    let costs = if (budget.stop)() { Default::default() } else { costs::cells(server.name, &of(server)) };
-    Ok(ServerResult { server: *server, version: version(server), date, runs, smallest, holds, costs })
+pub fn reproduce_finding(
+    server: &'static BuiltInServer,
+    budget: Budget<'_>,
+    registry: &Registry,
+) -> Result<ServerResult, SweepError> {
+    let (date, phase_budget) = (date::today(), budget.cpu / 3);
+    let registry_for = |server: &BuiltInServer| registry.with_cluster(&server.cluster().with_default_date(&date));
+    let must_stop = |runs: &SeedResults| runs.made >= budget.seeds || (budget.stop)();
+    let description = &server.story;
+    let is_published = |signature: &Signature| {
+        description.failures.is_empty() || description.best_explanation(&signature.anomaly).is_some()
+    };
+    let runs = run_seeds(&registry_for(server), is_published, |runs| {
+        runs.broken > 0 || runs.cpu >= phase_budget || must_stop(runs)
+    })?;
+    let options = Options { jobs: 1, budget: phase_budget, stop: budget.stop, progress: &|_, _| () };
+    let shrunk = runs.first.clone().and_then(|(trial, signature)| shrink(trial, &signature, &options).ok());
+    let is_enough = |stronger_runs: &SeedResults| {
+        (stronger_runs.made >= runs.made && stronger_runs.cpu >= phase_budget) || must_stop(stronger_runs)
+    };
+    let stronger = description.failures.first().and_then(|failure| server.variant(failure.variant?));
+    let stronger_result = stronger
+        .map(|variant| run_seeds(&registry_for(variant), |_| true, is_enough).map(|runs| (variant, runs)))
+        .transpose()?;
+    let costs =
+        if (budget.stop)() { Default::default() } else { costs::measure_cells(server.name, &registry_for(server)) };
+    Ok(ServerResult {
+        server: *server,
+        version: query_version(server),
+        date,
+        runs,
+        smallest: shrunk,
+        holds: stronger_result,
+        costs,
+    })
 }
 
-/// Runs seed after seed until `is_over`. A run is broken by what `counts`.
-fn run(
+/// Runs seed after seed until `is_done`. A run is broken by what `is_relevant`.
+fn run_seeds(
     registry: &Registry,
-    counts: impl Fn(&Signature) -> bool,
-    is_over: impl Fn(&Runs) -> bool,
-) -> Result<Runs, NotRun> {
-    let (mut runs, began) = (Runs::default(), Cpu::now());
-    while !is_over(&runs) {
-        let trial = Trial::of(draw(runs.made, registry)?);
-        runs.cpu = began.elapsed();
+    is_relevant: impl Fn(&Signature) -> bool,
+    is_done: impl Fn(&SeedResults) -> bool,
+) -> Result<SeedResults, SweepError> {
+    let (mut runs, start) = (SeedResults::default(), CpuInstant::now());
+    while !is_done(&runs) {
+        let trial = Trial::run(generate_case(runs.made, registry)?);
+        runs.cpu = start.elapsed();
         let trial = match trial {
             Ok(trial) => trial,
-            Err(reason) => return Ok(Runs { not_run: Some(reason.to_string()), ..runs }),
+            Err(reason) => return Ok(SeedResults { not_run: Some(reason.to_string()), ..runs }),
         };
         runs.made += 1;
-        let broken = trial.signatures().into_iter().find(&counts);
-        runs.judged += u64::from(broken.is_some() || trial.results.overall == Overall::Valid);
-        if let Some(signature) = broken {
+        let violation = trial.signatures().into_iter().find(&is_relevant);
+        runs.judged += u64::from(violation.is_some() || trial.results.overall == Overall::Valid);
+        if let Some(signature) = violation {
             runs.broken += 1;
             runs.first.get_or_insert((trial, signature));
         }
@@ -125,22 +148,23 @@ fn run(
 }
 
 /// The case that `netsplit run` has for a seed.
-fn draw(seed: u64, registry: &Registry) -> Result<Case, BadConfig> {
-    let usual = Config::first_of(registry).expect("a built-in server has a workload");
-    let (workload, nemesis) = choose(registry, registry.system(&usual.system)?, seed, (None, None));
-    Case::draw(seed, &Config { workload, nemesis, ..usual }.with_load_of(seed, registry), registry)
+fn generate_case(seed: u64, registry: &Registry) -> Result<Case, BadConfig> {
+    let defaults = Config::for_first_system(registry).expect("a built-in server has a workload");
+    let (workload, nemesis) = choose(registry, registry.system(&defaults.system)?, seed, (None, None));
+    Case::generate(seed, &Config { workload, nemesis, ..defaults }.with_default_load(seed, registry), registry)
 }
 
 /// The first number with dots that the program prints about itself.
-fn version(server: &ReadyMade) -> String {
+fn query_version(server: &BuiltInServer) -> String {
     let [program, arguments @ ..] = server.server.version else { return String::new() };
-    let said = installed(program).and_then(|program| Command::new(program).args(arguments).output().ok());
-    let said = said.map(|said| [said.stdout, said.stderr].concat()).unwrap_or_default();
-    number_in(&String::from_utf8_lossy(&said)).to_owned()
+    let output =
+        find_installed_program(program).and_then(|program| Command::new(program).args(arguments).output().ok());
+    let output = output.map(|output| [output.stdout, output.stderr].concat()).unwrap_or_default();
+    find_version_number(&String::from_utf8_lossy(&output)).to_owned()
 }
 
-fn number_in(said: &str) -> &str {
-    let words = said.split(|c: char| !(c.is_ascii_alphanumeric() || c == '.'));
+fn find_version_number(output: &str) -> &str {
+    let words = output.split(|c: char| !(c.is_ascii_alphanumeric() || c == '.'));
     let numbers = words.map(|word| word.trim_start_matches(|c: char| !c.is_ascii_digit()).trim_end_matches('.'));
     numbers.into_iter().find(|word| word.contains('.')).unwrap_or_default()
 }
@@ -150,29 +174,29 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_version_is_found_in_what_a_program_says() {
-        for (said, expected) in [
+    fn finds_the_version_in_program_output() {
+        for (output, expected) in [
             ("nats-server: v2.9.10", "2.9.10"),
             ("Redis server v=7.0.15 sha=00000000:0 malloc=jemalloc-5.3.0", "7.0.15"),
             ("postgres (PostgreSQL) 15.13 (Debian 15.13-0+deb12u1)", "15.13"),
             ("Apache ZooKeeper, version 3.8.0 2022-02-25 08:49 UTC", "3.8.0"),
             ("no number", ""),
         ] {
-            assert_eq!(number_in(said), expected);
+            assert_eq!(find_version_number(output), expected);
         }
     }
 
     #[test]
-    fn every_server_has_long_faults_and_varied_loads_within_what_it_tolerates() {
+    fn every_server_gets_long_tolerated_faults_and_varied_loads() {
         for server in servers() {
             let cluster = server.cluster();
             assert!(cluster.timeouts.is_some(), "`netsplit run` would generate different faults for {}", server.name);
             let registry = Registry::builtin().with_cluster(&cluster);
-            let cases: Vec<Case> = (0..15).map(|seed| draw(seed, &registry).expect(server.name)).collect();
-            assert!(cases.iter().all(|case| !case.is_beyond()), "{}", server.name);
+            let cases: Vec<Case> = (0..15).map(|seed| generate_case(seed, &registry).expect(server.name)).collect();
+            assert!(cases.iter().all(|case| !case.has_unclaimed_faults()), "{}", server.name);
             assert!(cases.iter().flat_map(|case| &case.schedule).any(|step| step.lasts_ms > 10_000));
-            let of_leader = cases.iter().filter(|case| case.nemesis == "leader" && case.nodes.len() > 1);
-            let mut steps = of_leader.flat_map(|case| &case.schedule);
+            let leader_cases = cases.iter().filter(|case| case.nemesis == "leader" && case.nodes.len() > 1);
+            let mut steps = leader_cases.flat_map(|case| &case.schedule);
             assert!(steps.all(|step| step.fault.targets() == [netsplit_nemesis::Target::Leader]), "{}", server.name);
             assert!(cases.iter().any(|case| case.scripts.len() != cases[0].scripts.len()));
         }

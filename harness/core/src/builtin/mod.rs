@@ -5,7 +5,7 @@ mod nemeses;
 use netsplit_workloads::Workload;
 
 pub use nemeses::NEMESES;
-pub(crate) use nemeses::{DRAWN, Drawn};
+pub(crate) use nemeses::{NEMESIS_ENTRIES, NemesisEntry};
 
 /// The workloads; the first that a system serves is run if none is named.
 pub const WORKLOADS: &[Workload] = &[

@@ -22,13 +22,13 @@ pub struct Bug {
     pub faults: BTreeSet<u32>,
     /// The operations that it takes, in the order in which they were invoked.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub operations: Vec<Needed>,
+    pub operations: Vec<RequiredOperation>,
 }
 
 /// An operation that a bug takes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Needed {
+pub struct RequiredOperation {
     /// The node that it is asked of.
     pub node: String,
     /// What is asked.
@@ -39,10 +39,10 @@ pub struct Needed {
 
 impl Bug {
     /// Whether what is shown of it as it is, is what it claims to be: a capsule may be untrusted.
-    pub(crate) fn is_plain(&self) -> bool {
-        let is_name = |text: &String| text.len() <= 256 && text.chars().all(|c| c.is_ascii_graphic() || c == ' ');
+    pub(crate) fn is_safe_to_print(&self) -> bool {
+        let is_valid_name = |text: &String| text.len() <= 256 && text.chars().all(|c| c.is_ascii_graphic() || c == ' ');
         let names =
             self.signature.iter().flat_map(|signature| [&signature.checker, &signature.anomaly, &signature.system]);
-        names.chain(&self.commit).all(is_name)
+        names.chain(&self.commit).all(is_valid_name)
     }
 }

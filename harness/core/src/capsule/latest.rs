@@ -16,17 +16,17 @@ const LATEST: &str = "latest";
 const MAX_NAME_BYTES: u64 = 255;
 
 /// Points the `latest` next to a run's directory to that run.
-pub fn point_latest(folder: &Path) -> io::Result<()> {
+pub fn point_latest(dir: &Path) -> io::Result<()> {
     // On Windows, concurrent renames to one name can fail.
-    static RENAMING: Mutex<()> = Mutex::new(());
+    static RENAME_LOCK: Mutex<()> = Mutex::new(());
 
-    let name = folder.file_name().expect("a run's directory has a name");
+    let name = dir.file_name().expect("a run's directory has a name");
     // The temporary name is specific to the run because other processes may use the same output directory.
-    let next = folder.with_file_name(format!(".latest-{}.unfinished", name.display()));
-    let _absent = fs::remove_file(&next);
-    symlink(name, &next).or_else(|_| fs::write(&next, name.as_encoded_bytes()))?;
-    let _renaming = RENAMING.lock().unwrap_or_else(PoisonError::into_inner);
-    fs::rename(&next, folder.with_file_name(LATEST))
+    let temp_path = dir.with_file_name(format!(".latest-{}.unfinished", name.display()));
+    let _ignored = fs::remove_file(&temp_path);
+    symlink(name, &temp_path).or_else(|_| fs::write(&temp_path, name.as_encoded_bytes()))?;
+    let _guard = RENAME_LOCK.lock().unwrap_or_else(PoisonError::into_inner);
+    fs::rename(&temp_path, dir.with_file_name(LATEST))
 }
 
 #[cfg(unix)]
@@ -56,7 +56,7 @@ fn named_run(file: &Path) -> Option<PathBuf> {
     }
     // Collecting the components drops a trailing separator, which would make opening the file fail.
     let file: PathBuf = file.components().collect();
-    let name = String::from_utf8(untrusted::bytes(&file, MAX_NAME_BYTES).ok()?).ok()?;
+    let name = String::from_utf8(untrusted::read_bytes(&file, MAX_NAME_BYTES).ok()?).ok()?;
     let [Component::Normal(name)] = Path::new(&name).components().collect::<Vec<_>>()[..] else { return None };
     Some(file.with_file_name(name)).filter(|run| run.is_dir())
 }
@@ -68,12 +68,13 @@ mod tests {
     #[test]
     fn concurrent_runs_can_each_become_the_latest() {
         let out = tempfile::tempdir().unwrap();
-        let pointed = std::thread::scope(|scope| {
-            let point = |job: u32| (0..200).try_for_each(|run| point_latest(&out.path().join(format!("{job}-{run}"))));
-            let jobs: Vec<_> = (0..4).map(|job| scope.spawn(move || point(job))).collect();
+        let result = std::thread::scope(|scope| {
+            let update_latest =
+                |job: u32| (0..200).try_for_each(|run| point_latest(&out.path().join(format!("{job}-{run}"))));
+            let jobs: Vec<_> = (0..4).map(|job| scope.spawn(move || update_latest(job))).collect();
             jobs.into_iter().try_for_each(|job| job.join().expect("no job panics"))
         });
-        pointed.expect("the jobs do not interfere");
+        result.expect("the jobs do not interfere");
         assert!(fs::symlink_metadata(out.path().join(LATEST)).is_ok());
         assert_eq!(fs::read_dir(out.path()).unwrap().count(), 1, "no temporary file is left");
     }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::request::Request;
-use super::template::OfNode;
+use super::template::NodeContext;
 use super::words::Words;
 
 /// Registers.
@@ -37,7 +37,7 @@ pub struct Set {
 
 impl Set {
     /// The key of the part that has this number.
-    pub fn part(&self, number: Option<u64>) -> String {
+    pub fn part_key(&self, number: Option<u64>) -> String {
         self.parts
             .zip(number)
             .map(|(parts, number)| format!("k{}", number % u64::from(parts.get())))
@@ -80,9 +80,9 @@ pub struct Transactions {
 #[serde(deny_unknown_fields)]
 pub struct ClientProgram {
     /// The program and its arguments; every client runs one.
-    pub command: Words<OfNode>,
+    pub command: Words<NodeContext>,
     /// What it can do.
-    pub does: Vec<Does>,
+    pub does: Vec<ClientWorkload>,
     /// How long a client holds a lock: 100 ms if left out.
     #[serde(default, skip_serializing_if = "Option::is_none", with = "super::some_duration")]
     pub hold: Option<Duration>,
@@ -91,7 +91,7 @@ pub struct ClientProgram {
 /// A workload, by the operations that it asks for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Does {
+pub enum ClientWorkload {
     /// `read` and `write` a key.
     Registers,
     /// These, and `cas`, whose value is what it expects and what it writes.

@@ -10,78 +10,81 @@ use std::time::SystemTime;
 use sha2::{Digest, Sha256};
 
 /// The SHA-256 of each program and each file that a command names, by the word for it.
-pub type Programs = BTreeMap<String, String>;
+pub type ProgramDigests = BTreeMap<String, String>;
 
 /// A file as it was at some time.
-type Version = (PathBuf, Option<SystemTime>, u64);
+type FileVersion = (PathBuf, Option<SystemTime>, u64);
 
 /// What was read once is not read again for every run.
-static KNOWN: Mutex<BTreeMap<Version, String>> = Mutex::new(BTreeMap::new());
+static DIGEST_CACHE: Mutex<BTreeMap<FileVersion, String>> = Mutex::new(BTreeMap::new());
 
-/// The file `name` of `folder`, or that folder and all in it, as paths from `folder`. Devices and pipes are left out.
-pub fn entries(folder: &Path, name: &str) -> io::Result<Vec<PathBuf>> {
-    let (mut found, mut open) = (Vec::new(), vec![PathBuf::from(name)]);
-    while let Some(name) = open.pop() {
+/// The file `name` of `base_dir`, or that folder and all in it, as paths from `base_dir`. Devices and pipes are left
+/// out.
+pub fn list_recursively(base_dir: &Path, name: &str) -> io::Result<Vec<PathBuf>> {
+    let (mut paths, mut pending) = (Vec::new(), vec![PathBuf::from(name)]);
+    while let Some(name) = pending.pop() {
         // Links in a circle end here, with the system's error.
-        let about = folder.join(&name).metadata()?;
-        if about.is_dir() {
-            for entry in fs::read_dir(folder.join(&name))? {
-                open.push(name.join(entry?.file_name()));
+        let metadata = base_dir.join(&name).metadata()?;
+        if metadata.is_dir() {
+            for entry in fs::read_dir(base_dir.join(&name))? {
+                pending.push(name.join(entry?.file_name()));
             }
         }
-        found.extend((about.is_dir() || about.is_file()).then_some(name));
+        paths.extend((metadata.is_dir() || metadata.is_file()).then_some(name));
     }
-    found.sort();
-    Ok(found)
+    paths.sort();
+    Ok(paths)
 }
 
 /// The SHA-256 of files of this machine, by their paths.
-pub fn digests<'p>(files: impl IntoIterator<Item = &'p Path>) -> Programs {
+pub fn file_digests<'p>(files: impl IntoIterator<Item = &'p Path>) -> ProgramDigests {
     // A capsule of somebody else could name a device, which has no end.
     let files = files.into_iter().filter(|path| path.is_file());
-    files.filter_map(|path| Some((path.to_str()?.to_owned(), digest(path).ok()?))).collect()
+    files.filter_map(|path| Some((path.to_str()?.to_owned(), file_digest(path).ok()?))).collect()
 }
 
 /// Where a program of this name is: in a folder of the PATH, or where Debian keeps servers, and the programs of PostgreSQL's newest version.
-pub fn installed(program: &str) -> Option<PathBuf> {
-    let versions = fs::read_dir("/usr/lib/postgresql").into_iter().flatten().flatten().map(|version| version.path());
-    let newest = versions.max_by_key(|folder| folder.file_name()?.to_str()?.parse::<u32>().ok());
+pub fn find_installed_program(program: &str) -> Option<PathBuf> {
+    let postgres_dirs =
+        fs::read_dir("/usr/lib/postgresql").into_iter().flatten().flatten().map(|version| version.path());
+    let newest_postgres_dir = postgres_dirs.max_by_key(|dir| dir.file_name()?.to_str()?.parse::<u32>().ok());
     let path = std::env::var_os("PATH").unwrap_or_default();
-    let folders =
-        std::env::split_paths(&path).chain(newest.map(|version| version.join("bin"))).chain(["/usr/sbin".into()]);
-    folders.map(|folder| folder.join(program)).find(|path| path.is_file())
+    let search_dirs = std::env::split_paths(&path)
+        .chain(newest_postgres_dir.map(|version| version.join("bin")))
+        .chain(["/usr/sbin".into()]);
+    search_dirs.map(|dir| dir.join(program)).find(|path| path.is_file())
 }
 
 /// Returns the SHA-256 of a file. The result is cached until the size or the modification time of the file changes.
-pub fn digest(path: &Path) -> io::Result<String> {
-    let about = path.metadata()?;
-    let version = (path.to_owned(), about.modified().ok(), about.len());
-    if let Some(known) = KNOWN.lock().unwrap_or_else(PoisonError::into_inner).get(&version) {
-        return Ok(known.clone());
+pub fn file_digest(path: &Path) -> io::Result<String> {
+    let metadata = path.metadata()?;
+    let version = (path.to_owned(), metadata.modified().ok(), metadata.len());
+    if let Some(cached_digest) = DIGEST_CACHE.lock().unwrap_or_else(PoisonError::into_inner).get(&version) {
+        return Ok(cached_digest.clone());
     }
     let mut hasher = Sha256::new();
     io::copy(&mut File::open(path)?, &mut hasher)?;
     let digest = format!("{:x}", hasher.finalize());
-    KNOWN.lock().unwrap_or_else(PoisonError::into_inner).insert(version, digest.clone());
+    DIGEST_CACHE.lock().unwrap_or_else(PoisonError::into_inner).insert(version, digest.clone());
     Ok(digest)
 }
 
 /// So many files are named at most: an update of the system changes hundreds.
-const MOST_NAMED: usize = 4;
+const MAX_LISTED_FILES: usize = 4;
 
 /// What differs between the programs of a capsule and those that are here, in words; `None` if nothing does.
-pub fn difference(recorded: &Programs, here: &Programs) -> Option<String> {
-    let others: Vec<String> = recorded
+pub fn describe_program_changes(recorded: &ProgramDigests, current: &ProgramDigests) -> Option<String> {
+    let changes: Vec<String> = recorded
         .iter()
-        .filter_map(|(name, digest)| match here.get(name) {
-            Some(own) if own == digest => None,
+        .filter_map(|(name, digest)| match current.get(name) {
+            Some(current_digest) if current_digest == digest => None,
             Some(_) => Some(format!("`{name}` has changed")),
             None => Some(format!("`{name}` is missing")),
         })
         .collect();
-    let more = others.len().saturating_sub(MOST_NAMED);
-    let more = if more > 0 { format!(" and {more} more") } else { String::new() };
-    (!others.is_empty()).then(|| others[..others.len().min(MOST_NAMED)].join(", ") + &more)
+    let remainder = changes.len().saturating_sub(MAX_LISTED_FILES);
+    let remainder = if remainder > 0 { format!(" and {remainder} more") } else { String::new() };
+    (!changes.is_empty()).then(|| changes[..changes.len().min(MAX_LISTED_FILES)].join(", ") + &remainder)
 }
 
 #[cfg(test)]
@@ -89,11 +92,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn another_program_is_told() {
-        let recorded = Programs::from([("store".to_owned(), "a".to_owned()), ("python3".to_owned(), "b".to_owned())]);
-        assert_eq!(difference(&recorded, &recorded), None);
-        let here = Programs::from([("store".to_owned(), "c".to_owned())]);
-        let said = difference(&recorded, &here).expect("both programs differ");
-        assert_eq!(said, "`python3` is missing, `store` has changed");
+    fn reports_changed_and_missing_programs() {
+        let recorded =
+            ProgramDigests::from([("store".to_owned(), "a".to_owned()), ("python3".to_owned(), "b".to_owned())]);
+        assert_eq!(describe_program_changes(&recorded, &recorded), None);
+        let current = ProgramDigests::from([("store".to_owned(), "c".to_owned())]);
+        let message = describe_program_changes(&recorded, &current).expect("both programs differ");
+        assert_eq!(message, "`python3` is missing, `store` has changed");
     }
 }

@@ -38,11 +38,13 @@ use netsplit_runtime::system::Level;
 use serde::{Deserialize, Serialize};
 
 use clients::{ClientProgram, Counter, Discover, Lists, Registers, Retry, Set, Transactions};
-pub use identity::{Programs, difference, digest, digests, entries, installed};
+pub use identity::{
+    ProgramDigests, describe_program_changes, file_digest, file_digests, find_installed_program, list_recursively,
+};
 use maelstrom::Maelstrom;
 pub use mounts::Mounts;
 use request::Request;
-use template::{OfNode, OfPeer, Template};
+use template::{NodeContext, PeerContext, Template};
 pub use version::{ClientVersion, PROGRAMS_FORMAT};
 use words::Words;
 
@@ -65,16 +67,16 @@ pub struct ProgramCluster {
     #[serde(default = "three")]
     pub nodes: usize,
     /// The program of a node and its arguments.
-    pub command: Words<OfNode>,
+    pub command: Words<NodeContext>,
     /// A program that runs to its end before the first start of a node, and makes what that needs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub prepare: Option<Words<OfNode>>,
+    pub prepare: Option<Words<NodeContext>>,
     /// Variables of its environment.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub environment: BTreeMap<String, Template<OfNode>>,
+    pub environment: BTreeMap<String, Template<NodeContext>>,
     /// Files in the folder in which it starts, by their names.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub files: BTreeMap<String, Template<OfNode>>,
+    pub files: BTreeMap<String, Template<NodeContext>>,
     /// Files and folders beside its file, of which each node gets a copy.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub copy: Vec<String>,
@@ -89,7 +91,7 @@ pub struct ProgramCluster {
     pub also: BTreeMap<String, ExtraNodes>,
     /// How a node is shown in `{peers}` and `{cluster}`.
     #[serde(default = "host_and_port")]
-    pub peer: Template<OfPeer>,
+    pub peer: Template<PeerContext>,
     /// What is between two of them.
     #[serde(default = "comma")]
     pub separator: String,
@@ -103,7 +105,7 @@ pub struct ProgramCluster {
     #[serde(alias = "startup_timeout", default = "three_seconds", with = "duration")]
     pub start: Duration,
     /// The day that the clocks of its machines show when a run begins: that of the run, if left out.
-    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "crate::date::deserialize_some")]
+    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "crate::date::deserialize_optional")]
     pub date: Option<String>,
     /// The `request_timeout` key: how long a client waits for a response.
     #[serde(
@@ -138,7 +140,7 @@ pub struct ProgramCluster {
     pub real_time: bool,
     /// The consistency that it promises.
     #[serde(default)]
-    pub promises: Promised,
+    pub promises: ConsistencyGuarantee,
     /// The fault families under which it does: all that every system has to live with, if left out.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tolerates: Option<Vec<String>>,
@@ -180,7 +182,7 @@ impl ProgramCluster {
     /// On this day, if it has no date of its own.
     #[must_use]
     #[doc(hidden)]
-    pub fn on(mut self, day: &str) -> ProgramCluster {
+    pub fn with_default_date(mut self, day: &str) -> ProgramCluster {
         self.date.get_or_insert_with(|| day.to_owned());
         self
     }
@@ -188,16 +190,16 @@ impl ProgramCluster {
     /// What the clocks of its machines show when a run begins, since the epoch; `None` in the runs of earlier versions. It is late on that
     /// day, so that a certificate is valid that was made earlier on it.
     #[doc(hidden)]
-    pub fn clocks_begin(&self) -> Option<Duration> {
-        let begins = self.date.as_deref().and_then(|day| date::begins(day).ok())?;
-        Some(begins + Duration::from_hours(23))
+    pub fn initial_clock_time(&self) -> Option<Duration> {
+        let midnight = self.date.as_deref().and_then(|day| date::parse_date(day).ok())?;
+        Some(midnight + Duration::from_hours(23))
     }
 }
 
 /// The consistency that a cluster promises.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub enum Promised {
+pub enum ConsistencyGuarantee {
     /// As if every operation took effect at one instant between its invocation and its completion.
     #[default]
     Linearizable,
@@ -213,16 +215,16 @@ pub enum Promised {
     Eventual,
 }
 
-impl Promised {
+impl ConsistencyGuarantee {
     /// Returns the consistency level that the checkers test.
     pub fn level(self) -> Level {
         match self {
-            Promised::Linearizable => Level::Linearizable,
-            Promised::Sequential => Level::Sequential,
-            Promised::Timeline => Level::Timeline,
-            Promised::Causal => Level::Causal,
-            Promised::Serializable => Level::Serializable,
-            Promised::Eventual => Level::Eventual,
+            ConsistencyGuarantee::Linearizable => Level::Linearizable,
+            ConsistencyGuarantee::Sequential => Level::Sequential,
+            ConsistencyGuarantee::Timeline => Level::Timeline,
+            ConsistencyGuarantee::Causal => Level::Causal,
+            ConsistencyGuarantee::Serializable => Level::Serializable,
+            ConsistencyGuarantee::Eventual => Level::Eventual,
         }
     }
 }
@@ -230,7 +232,7 @@ impl Promised {
 /// A cluster that nobody here has chosen.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the capsule would run programs on this machine: {0}; if you trust the capsule, add --run-programs")]
-pub struct NotAllowed(#[doc(hidden)] pub String);
+pub struct ProgramsNotAllowedError(#[doc(hidden)] pub String);
 
 /// A time after which a server reacts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -242,16 +244,16 @@ pub struct Timeout(#[serde(with = "duration")] pub Duration);
 pub struct NodeOverride {
     /// In the place of the others' command.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub command: Option<Words<OfNode>>,
+    pub command: Option<Words<NodeContext>>,
     /// In the place of the others' `prepare`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub prepare: Option<Words<OfNode>>,
+    pub prepare: Option<Words<NodeContext>>,
     /// Beside the others' variables.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub environment: BTreeMap<String, Template<OfNode>>,
+    pub environment: BTreeMap<String, Template<NodeContext>>,
     /// Beside the others' files.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub files: BTreeMap<String, Template<OfNode>>,
+    pub files: BTreeMap<String, Template<NodeContext>>,
 }
 
 /// The earlier name of [`NodeOverride`].
@@ -270,16 +272,16 @@ pub struct ExtraNodes {
     #[serde(default = "one")]
     pub nodes: usize,
     /// The program and its arguments.
-    pub command: Words<OfNode>,
+    pub command: Words<NodeContext>,
     /// A program that runs to its end before the first start of each.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub prepare: Option<Words<OfNode>>,
+    pub prepare: Option<Words<NodeContext>>,
     /// Variables of its environment.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub environment: BTreeMap<String, Template<OfNode>>,
+    pub environment: BTreeMap<String, Template<NodeContext>>,
     /// Files in the folder in which it starts, by their names.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub files: BTreeMap<String, Template<OfNode>>,
+    pub files: BTreeMap<String, Template<NodeContext>>,
 }
 
 fn one() -> usize {
@@ -290,7 +292,7 @@ fn three() -> usize {
     3
 }
 
-fn host_and_port() -> Template<OfPeer> {
+fn host_and_port() -> Template<PeerContext> {
     Template::new("{address}:{port}").expect("the placeholders are valid")
 }
 
@@ -307,8 +309,8 @@ fn one_second() -> Duration {
 }
 
 /// Plans are then as they were before there was such a key.
-fn is_one_second(deadline: &Duration) -> bool {
-    *deadline == one_second()
+fn is_one_second(timeout: &Duration) -> bool {
+    *timeout == one_second()
 }
 
 fn three_seconds() -> Duration {

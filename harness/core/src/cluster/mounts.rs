@@ -23,7 +23,7 @@ impl ProgramCluster {
             _ if self.real_time => None,
             // Older capsules were recorded with the host's path, and may only replay with that path.
             _ if plan_format < PROGRAMS_FORMAT => None,
-            (Some(_), _) => Some(self.here()),
+            (Some(_), _) => Some(self.config_dir()),
             // `netsplit maelstrom test` has no config file, only the absolute path of a program.
             (None, Some(_)) => Path::new(self.command[0].as_str()).parent().map(Path::to_owned),
             (None, None) => None,
@@ -32,14 +32,14 @@ impl ProgramCluster {
             // A capsule can be replayed where its config file's directory does not exist, if the commands do not use that directory.
             project: project
                 .filter(|project| project.is_absolute() && project.is_dir() && !is_system_directory(project)),
-            shared: self.share.iter().map(|directory| self.here().join(directory)).collect(),
+            shared: self.share.iter().map(|directory| self.config_dir().join(directory)).collect(),
         }
     }
 }
 
 /// Installed programs such as `/usr/bin/python3` must keep their paths, which are the same in every checkout anyway.
 fn is_system_directory(directory: &Path) -> bool {
-    ["/usr/local/bin", "/usr/bin", "/bin"].iter().any(|programs| Path::new(programs).starts_with(directory))
+    ["/usr/local/bin", "/usr/bin", "/bin"].iter().any(|bin_dir| Path::new(bin_dir).starts_with(directory))
 }
 
 impl Mounts {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr};
 
-use netsplit_processes::listening;
+use netsplit_processes::listen_address;
 use serde::{Deserialize, Serialize};
 
 /// The program that a node runs; its text is already filled in.
@@ -29,27 +29,27 @@ pub const CLIENTS_ADDRESS: Ipv4Addr = Ipv4Addr::new(10, 0, 255, 1);
 
 /// The address of the host of this name among `nodes`, for programs that want to know their peers. Panics if it is none of them.
 pub fn address(nodes: &[String], node: &str) -> IpAddr {
-    address_of(nodes, node).into()
+    ipv4_address(nodes, node).into()
 }
 
-fn address_of(nodes: &[String], node: &str) -> Ipv4Addr {
+fn ipv4_address(nodes: &[String], node: &str) -> Ipv4Addr {
     node_address(nodes.iter().position(|name| name == node).expect("a node of the cluster"))
 }
 
 /// Where its program listens in real time: only netsplit reaches it there, which carries all connections.
 pub fn listening_address(nodes: &[String], node: &str) -> Ipv4Addr {
-    listening(address_of(nodes, node))
+    listen_address(ipv4_address(nodes, node))
 }
 
 /// The address of the node that is at this position: 10.0.0.1 for the first.
-pub fn node_address(at: usize) -> Ipv4Addr {
-    let number = u16::try_from(at + 1).expect("a cluster has fewer than 65,536 nodes");
+pub fn node_address(index: usize) -> Ipv4Addr {
+    let number = u16::try_from(index + 1).expect("a cluster has fewer than 65,536 nodes");
     let [high, low] = number.to_be_bytes();
     Ipv4Addr::new(10, 0, high, low)
 }
 
 /// The address of the client that is at this position and is a program: 10.1.0.1 for the first.
-pub fn client_address(at: usize) -> Ipv4Addr {
-    let [_, _, high, low] = node_address(at).octets();
+pub fn client_address(index: usize) -> Ipv4Addr {
+    let [_, _, high, low] = node_address(index).octets();
     Ipv4Addr::new(10, 1, high, low)
 }

@@ -3,45 +3,56 @@
 use std::path::{Path, PathBuf};
 
 use super::ProgramCluster;
-use super::template::OfNode;
+use super::template::NodeContext;
 use super::words::Words;
 
 /// The nodes that clients ask have names that begin so.
-pub const ASKED: &str = "n";
+pub const CLIENT_FACING_PREFIX: &str = "n";
 
 /// A node's name as that of its program and its number: `guard2` is the second `guard`.
-pub fn split(node: &str) -> (&str, &str) {
+pub fn split_node_name(node: &str) -> (&str, &str) {
     node.split_at(node.trim_end_matches(|last: char| last.is_ascii_digit()).len())
 }
 
 impl ProgramCluster {
     /// The names of its nodes, with so many that clients ask; these come first.
-    pub fn node_names(&self, asked: usize) -> Vec<String> {
-        let programs =
-            [(ASKED, asked)].into_iter().chain(self.also.iter().map(|(name, also)| (name.as_str(), also.nodes)));
+    pub fn node_names(&self, client_facing_count: usize) -> Vec<String> {
+        let node_groups = [(CLIENT_FACING_PREFIX, client_facing_count)]
+            .into_iter()
+            .chain(self.also.iter().map(|(name, service)| (name.as_str(), service.nodes)));
         // Maelstrom counts from 0, and many programs know the first node by its name.
-        let first = usize::from(self.maelstrom.is_none());
-        programs.flat_map(|(name, nodes)| (first..first + nodes).map(move |number| format!("{name}{number}"))).collect()
+        let first_number = usize::from(self.maelstrom.is_none());
+        node_groups
+            .flat_map(|(name, node_count)| {
+                (first_number..first_number + node_count).map(move |number| format!("{name}{number}"))
+            })
+            .collect()
     }
 
     /// Those of `nodes` that clients ask.
-    pub fn asked(&self, nodes: &[String]) -> Vec<String> {
-        nodes.iter().filter(|node| split(node).0 == ASKED).cloned().collect()
+    pub fn client_facing_nodes(&self, nodes: &[String]) -> Vec<String> {
+        nodes.iter().filter(|node| split_node_name(node).0 == CLIENT_FACING_PREFIX).cloned().collect()
     }
 
     /// All that it runs on this machine.
     #[doc(hidden)]
-    pub fn all_commands(&self) -> impl Iterator<Item = &Words<OfNode>> {
-        let of_nodes = self.node.values().flat_map(|node| node.command.iter().chain(&node.prepare));
-        let of_others = self.also.values().flat_map(|also| [&also.command].into_iter().chain(&also.prepare));
-        let of_clients = self.client.iter().map(|client| &client.command);
-        [&self.command].into_iter().chain(&self.prepare).chain(of_nodes).chain(of_others).chain(of_clients)
+    pub fn all_commands(&self) -> impl Iterator<Item = &Words<NodeContext>> {
+        let override_commands = self.node.values().flat_map(|node| node.command.iter().chain(&node.prepare));
+        let service_commands =
+            self.also.values().flat_map(|service| [&service.command].into_iter().chain(&service.prepare));
+        let client_commands = self.client.iter().map(|client| &client.command);
+        [&self.command]
+            .into_iter()
+            .chain(&self.prepare)
+            .chain(override_commands)
+            .chain(service_commands)
+            .chain(client_commands)
     }
 
     /// The folder of its file. A path of the file is relative to where netsplit is run, and so is that of a capsule's.
     #[doc(hidden)]
-    pub fn here(&self) -> PathBuf {
-        let folder = self.file.as_deref().map(Path::new).and_then(Path::parent).unwrap_or(Path::new(""));
-        std::path::absolute(folder.join(".")).unwrap_or_else(|_| folder.to_owned())
+    pub fn config_dir(&self) -> PathBuf {
+        let dir = self.file.as_deref().map(Path::new).and_then(Path::parent).unwrap_or(Path::new(""));
+        std::path::absolute(dir.join(".")).unwrap_or_else(|_| dir.to_owned())
     }
 }

@@ -14,16 +14,16 @@ use netsplit_runtime::system::System;
 use netsplit_workloads::{Op, Workload};
 
 use super::node_program::NodeProgram;
-use super::ready_made::ReadyMade;
+use super::ready_made::BuiltInServer;
 use super::request::Request;
-use super::{ProgramCluster, Programs};
+use super::{ProgramCluster, ProgramDigests};
 
 /// Everything that `netsplit-programs` provides to the core.
 pub struct ProgramPlugin {
     /// The operations on a config.
     pub support: &'static dyn ProgramSupport,
     /// The built-in servers.
-    pub servers: &'static [ReadyMade],
+    pub servers: &'static [BuiltInServer],
     /// The protocol of client programs.
     pub lines: LineProtocol,
 }
@@ -43,7 +43,7 @@ pub trait ProgramSupport: Sync {
     fn node_programs(&self, cluster: &ProgramCluster, nodes: &[String], seed: u64) -> BTreeMap<String, NodeProgram>;
 
     /// Returns the SHA-256 of each program and file that the config names.
-    fn identity(&self, cluster: &ProgramCluster) -> Programs;
+    fn identity(&self, cluster: &ProgramCluster) -> ProgramDigests;
 
     /// Allows the current process to run the config's programs.
     fn allow(&self, cluster: &ProgramCluster);
@@ -58,7 +58,7 @@ pub trait ProgramSupport: Sync {
         net: &Net,
         node: Arc<str>,
         request: Request,
-        deadline: Duration,
+        timeout: Duration,
     ) -> Box<dyn NumberReader>;
 }
 
@@ -92,7 +92,7 @@ fn program_plugin() -> &'static ProgramPlugin {
 }
 
 /// Returns the operations on configs. Panics if `netsplit-programs` is not linked.
-pub(crate) fn programs() -> &'static dyn ProgramSupport {
+pub(crate) fn program_support() -> &'static dyn ProgramSupport {
     program_plugin().support
 }
 
@@ -102,43 +102,43 @@ pub(crate) fn line_protocol() -> &'static LineProtocol {
 }
 
 /// Returns the built-in servers, or an empty list if `netsplit-programs` is not linked.
-pub(crate) fn built_in_servers() -> &'static [ReadyMade] {
+pub(crate) fn built_in_servers() -> &'static [BuiltInServer] {
     find_program_plugin().map_or(&[], |plugin| plugin.servers)
 }
 
 impl ProgramCluster {
     /// Allows the current process to run the config's programs.
     pub fn allow(&self) {
-        programs().allow(self);
+        program_support().allow(self);
     }
 
     /// Returns the program of each of `nodes` with its placeholders filled in. `{here}` is the config file's directory
     /// on the host.
     pub fn programs(&self, nodes: &[String], seed: u64) -> BTreeMap<String, NodeProgram> {
-        programs().node_programs(self, nodes, seed)
+        program_support().node_programs(self, nodes, seed)
     }
 
     /// Allows later processes of the same user to run the config's programs.
     #[doc(hidden)]
-    pub fn remember(&self) {
-        programs().remember(self);
+    pub fn allow_persistently(&self) {
+        program_support().remember(self);
     }
 
     /// Returns the SHA-256 of each program and file that the config names.
     #[doc(hidden)]
-    pub fn identity(&self) -> Programs {
-        programs().identity(self)
+    pub fn program_digests(&self) -> ProgramDigests {
+        program_support().identity(self)
     }
 
     /// Returns the config's name and guarantees as a system under test.
     #[doc(hidden)]
     pub fn system(&self) -> &'static System {
-        programs().system(self)
+        program_support().system(self)
     }
 
     /// Returns the workloads that the config defines. The first one is the default.
     #[doc(hidden)]
     pub fn workloads(&self) -> Vec<&'static Workload> {
-        programs().workloads(self)
+        program_support().workloads(self)
     }
 }

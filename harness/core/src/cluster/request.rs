@@ -10,11 +10,11 @@ use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
 use super::request_config::RequestOptions;
-use super::template::{OfRequest, Template};
+use super::template::{RequestContext, Template};
 use super::words::Words;
 
 /// The placeholder for the value in a text pattern.
-pub const VALUE: &str = "{value}";
+pub const VALUE_PLACEHOLDER: &str = "{value}";
 
 /// A SQL wire protocol.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -32,27 +32,27 @@ pub enum Dialect {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Request {
     /// The path of a GET.
-    pub get: Option<Template<OfRequest>>,
+    pub get: Option<Template<RequestContext>>,
     /// The path of a PUT.
-    pub put: Option<Template<OfRequest>>,
+    pub put: Option<Template<RequestContext>>,
     /// The path of a POST.
-    pub post: Option<Template<OfRequest>>,
+    pub post: Option<Template<RequestContext>>,
     /// The path of a PATCH.
-    pub patch: Option<Template<OfRequest>>,
+    pub patch: Option<Template<RequestContext>>,
     /// The path of a DELETE.
-    pub delete: Option<Template<OfRequest>>,
+    pub delete: Option<Template<RequestContext>>,
     /// The words of a command of Redis.
-    pub redis: Option<Words<OfRequest>>,
+    pub redis: Option<Words<RequestContext>>,
     /// A statement for PostgreSQL, and for what speaks its protocol.
-    pub sql: Option<Template<OfRequest>>,
+    pub sql: Option<Template<RequestContext>>,
     /// A statement for MySQL, and for what speaks its protocol.
-    pub mysql: Option<Template<OfRequest>>,
+    pub mysql: Option<Template<RequestContext>>,
     /// The port that it goes to, if not that of the cluster.
     pub port: Option<u16>,
     /// What is sent over HTTP.
-    pub body: Option<Template<OfRequest>>,
+    pub body: Option<Template<RequestContext>>,
     /// Headers, by their names.
-    pub headers: BTreeMap<String, Template<OfRequest>>,
+    pub headers: BTreeMap<String, Template<RequestContext>>,
     /// The status that says that there is nothing; 404 if left out.
     pub none: Option<u16>,
     /// More statuses than 2xx that say that the request was done.
@@ -77,11 +77,11 @@ pub struct Request {
 #[derive(Clone, Copy, Debug)]
 pub enum Call<'r> {
     /// A method and a path.
-    Http(&'static str, &'r Template<OfRequest>),
+    Http(&'static str, &'r Template<RequestContext>),
     /// The words of a command.
-    Redis(&'r [Template<OfRequest>]),
+    Redis(&'r [Template<RequestContext>]),
     /// A statement.
-    Sql(Dialect, &'r Template<OfRequest>),
+    Sql(Dialect, &'r Template<RequestContext>),
 }
 
 impl Request {
@@ -121,7 +121,7 @@ impl Request {
 
     /// Returns all statuses in `none`.
     pub fn none_statuses(&self) -> impl Iterator<Item = u16> {
-        self.none.into_iter().chain(self.options().more_none.statuses.iter().copied())
+        self.none.into_iter().chain(self.options().extra_none.statuses.iter().copied())
     }
 
     /// Returns whether the request selects a part of the response as its value.
@@ -130,13 +130,13 @@ impl Request {
     }
 
     /// Its statement, if it is SQL.
-    pub fn statement(&self) -> Option<(Dialect, &Template<OfRequest>)> {
+    pub fn statement(&self) -> Option<(Dialect, &Template<RequestContext>)> {
         if let Call::Sql(dialect, text) = self.call() { Some((dialect, text)) } else { None }
     }
 
     /// Whether it tells objects apart, by what it sends or by where it finds the value.
     pub fn has_key(&self) -> bool {
-        self.names("key") || self.value.as_ref().is_some_and(|value| value.contains("{key}"))
+        self.uses_placeholder("key") || self.value.as_ref().is_some_and(|value| value.contains("{key}"))
     }
 
     /// Whether what is sent has anything in braces.
@@ -145,21 +145,21 @@ impl Request {
     }
 
     /// Every text in it.
-    pub fn templates(&self) -> impl Iterator<Item = &Template<OfRequest>> {
-        let of_call = self.calls().into_iter().flat_map(|call| match call {
+    pub fn templates(&self) -> impl Iterator<Item = &Template<RequestContext>> {
+        let call_templates = self.calls().into_iter().flat_map(|call| match call {
             Call::Http(_, text) | Call::Sql(_, text) => std::slice::from_ref(text).iter(),
             Call::Redis(words) => words.iter(),
         });
-        of_call.chain(&self.body).chain(self.headers.values())
+        call_templates.chain(&self.body).chain(self.headers.values())
     }
 
     /// Whether it is about this placeholder.
-    pub fn names(&self, placeholder: &str) -> bool {
+    pub fn uses_placeholder(&self, placeholder: &str) -> bool {
         self.templates().any(|text| text.names().any(|name| name == placeholder))
     }
 
     /// An `Err` says what can't be, and what to write.
-    pub fn check(&self) -> Result<(), String> {
+    pub fn validate(&self) -> Result<(), String> {
         match self.calls().as_slice() {
             [Call::Redis(_) | Call::Sql(..)] if self.body.is_some() || !self.headers.is_empty() => {
                 return Err(
@@ -174,33 +174,39 @@ impl Request {
             }
             [_] => {}
             _ => {
-                let ways = "`get`, `put`, `post`, `patch`, `delete`, `redis`, `sql` or `mysql`";
-                return Err(format!("a request needs exactly one of {ways}, such as `{{ get = \"/kv/{{key}}\" }}`"));
-            }
-        }
-        for (key, place) in [("value", &self.value), ("redirect", &self.redirect)] {
-            if let Some(place) = place.as_ref().filter(|it| !it.starts_with('/') && it.matches(VALUE).count() != 1) {
+                let protocol_keys = "`get`, `put`, `post`, `patch`, `delete`, `redis`, `sql` or `mysql`";
                 return Err(format!(
-                    "`{key}` must be a JSON pointer or a text pattern with one `{VALUE}`; for a JSON member, write `/{place}`"
+                    "a request needs exactly one of {protocol_keys}, such as `{{ get = \"/kv/{{key}}\" }}`"
                 ));
             }
         }
-        let RequestOptions { ok_texts, refused_texts, more_none, unknown, .. } = self.options();
+        for (key, selector) in [("value", &self.value), ("redirect", &self.redirect)] {
+            if let Some(selector) = selector
+                .as_ref()
+                .filter(|pattern| !pattern.starts_with('/') && pattern.matches(VALUE_PLACEHOLDER).count() != 1)
+            {
+                return Err(format!(
+                    "`{key}` must be a JSON pointer or a text pattern with one `{VALUE_PLACEHOLDER}`; for a JSON member, write `/{selector}`"
+                ));
+            }
+        }
+        let RequestOptions { ok_texts, refused_texts, extra_none: more_none, unknown, .. } = self.options();
         let texts = [ok_texts, refused_texts, &unknown.texts, &more_none.texts];
         if texts.into_iter().flatten().chain(&self.unavailable).any(String::is_empty) {
             return Err("an empty string would match every error and response; list the words to look for".into());
         }
         let keys = ["ok", "refused", "unknown", "none"];
-        no_overlap(&keys, &[&self.ok, &self.refused, &unknown.statuses]).and_then(|()| no_overlap(&keys, &texts))
+        check_disjoint(&keys, &[&self.ok, &self.refused, &unknown.statuses])
+            .and_then(|()| check_disjoint(&keys, &texts))
     }
 }
 
 /// Rejects an entry that is in two of the lists, which are named by `keys`.
-fn no_overlap<T: Ord + std::fmt::Debug>(keys: &[&str], lists: &[&Vec<T>]) -> Result<(), String> {
-    let mut seen = BTreeMap::new();
+fn check_disjoint<T: Ord + std::fmt::Debug>(keys: &[&str], lists: &[&Vec<T>]) -> Result<(), String> {
+    let mut key_by_entry = BTreeMap::new();
     for (key, entry) in keys.iter().zip(lists).flat_map(|(key, list)| list.iter().map(move |entry| (key, entry))) {
-        if let Some(other) = seen.insert(entry, key).filter(|other| *other != key) {
-            return Err(format!("{entry:?} cannot be both `{other}` and `{key}`"));
+        if let Some(other_key) = key_by_entry.insert(entry, key).filter(|other_key| *other_key != key) {
+            return Err(format!("{entry:?} cannot be both `{other_key}` and `{key}`"));
         }
     }
     Ok(())
@@ -210,13 +216,13 @@ fn no_overlap<T: Ord + std::fmt::Debug>(keys: &[&str], lists: &[&Vec<T>]) -> Res
 mod tests {
     use super::*;
 
-    fn request(toml: &str) -> Result<Request, String> {
+    fn parse_request(toml: &str) -> Result<Request, String> {
         toml::from_str(toml).map_err(|error: toml::de::Error| error.message().to_owned())
     }
 
     #[test]
-    fn a_request_has_one_way_to_be_sent() {
-        for (wrong, word) in [
+    fn rejects_invalid_requests_with_a_specific_error() {
+        for (invalid_toml, expected_message) in [
             ("body = \"x\"", "exactly one of"),
             ("get = \"/\"\nput = \"/\"", "exactly one of"),
             ("get = \"kv\"", "begin with `/`"),
@@ -230,8 +236,8 @@ mod tests {
             ("get = \"/\"\nnone = 7", "not an HTTP status"),
             ("get = '/'\nok = ['a']\nunknown = ['a']", "both `ok` and `unknown`"),
         ] {
-            let error = request(wrong).expect_err("the request is invalid");
-            assert!(error.contains(word), "{error}");
+            let error = parse_request(invalid_toml).expect_err("the request is invalid");
+            assert!(error.contains(expected_message), "{error}");
         }
     }
 }

@@ -10,7 +10,7 @@ use serde::de::{Error, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::request::Request;
-use super::template::{OfRequest, Template};
+use super::template::{RequestContext, Template};
 use super::words::Words;
 
 /// The settings of a request that are not public fields of [`Request`].
@@ -21,7 +21,7 @@ pub struct RequestOptions {
     /// The strings in `refused`.
     pub refused_texts: Vec<String>,
     /// The entries of `none` other than its first status, which is [`Request::none`].
-    pub more_none: Matchers,
+    pub extra_none: Matchers,
     /// The responses that leave the outcome unknown.
     pub unknown: Matchers,
     /// The credentials for Redis and SQL requests.
@@ -68,27 +68,27 @@ impl Matchers {
 #[serde(default, deny_unknown_fields, expecting = "a request, such as { get = \"/kv/{key}\" }")]
 struct RequestConfig {
     #[serde(skip_serializing_if = "Option::is_none")]
-    get: Option<Template<OfRequest>>,
+    get: Option<Template<RequestContext>>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    put: Option<Template<OfRequest>>,
+    put: Option<Template<RequestContext>>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    post: Option<Template<OfRequest>>,
+    post: Option<Template<RequestContext>>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    patch: Option<Template<OfRequest>>,
+    patch: Option<Template<RequestContext>>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    delete: Option<Template<OfRequest>>,
+    delete: Option<Template<RequestContext>>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    redis: Option<Words<OfRequest>>,
+    redis: Option<Words<RequestContext>>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    sql: Option<Template<OfRequest>>,
+    sql: Option<Template<RequestContext>>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    mysql: Option<Template<OfRequest>>,
+    mysql: Option<Template<RequestContext>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     port: Option<u16>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    body: Option<Template<OfRequest>>,
+    body: Option<Template<RequestContext>>,
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    headers: BTreeMap<String, Template<OfRequest>>,
+    headers: BTreeMap<String, Template<RequestContext>>,
     #[serde(skip_serializing_if = "Matchers::is_empty", serialize_with = "serialize_none")]
     none: Matchers,
     #[serde(skip_serializing_if = "Matchers::is_empty")]
@@ -142,11 +142,11 @@ impl<'de> Deserialize<'de> for Request {
         request.set_options(RequestOptions {
             ok_texts: config.ok.texts,
             refused_texts: config.refused.texts,
-            more_none: config.none,
+            extra_none: config.none,
             unknown: config.unknown,
             login: Login { user: config.user, password: config.password, database: config.database },
         });
-        request.check().map_err(Error::custom)?;
+        request.validate().map_err(Error::custom)?;
         Ok(request)
     }
 }
@@ -166,7 +166,7 @@ impl Serialize for Request {
             port: request.port,
             body: request.body,
             headers: request.headers,
-            none: Matchers { statuses: self.none_statuses().collect(), texts: options.more_none.texts },
+            none: Matchers { statuses: self.none_statuses().collect(), texts: options.extra_none.texts },
             ok: Matchers { statuses: request.ok, texts: options.ok_texts },
             unavailable: request.unavailable,
             redirect: request.redirect,
@@ -239,12 +239,12 @@ impl<'de> Visitor<'de> for MatchersVisitor {
     }
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut entries: A) -> Result<Matchers, A::Error> {
-        let mut all = Matchers::default();
+        let mut matchers = Matchers::default();
         while let Some(Matchers { statuses, texts }) = entries.next_element()? {
-            all.statuses.extend(statuses);
-            all.texts.extend(texts);
+            matchers.statuses.extend(statuses);
+            matchers.texts.extend(texts);
         }
-        Ok(all)
+        Ok(matchers)
     }
 }
 
@@ -255,7 +255,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_key_survives_a_capsule() {
+    fn every_key_survives_a_serde_round_trip() {
         for config in [
             json!({ "get": "/", "none": 204, "ok": [302], "refused": [503] }),
             json!({ "put": "/", "none": [204, 410, "gone"], "ok": [302, "a"], "refused": ["b"], "unknown": [400, "c"] }),

@@ -11,10 +11,12 @@ use base64::prelude::BASE64_STANDARD;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::request_config::RequestOptions;
-use crate::unknown::meant;
+#[doc(hidden)]
+pub use crate::compat::in_cluster_template::*;
+use crate::unknown::did_you_mean;
 
 /// Where a text stands, which decides what may be in it.
-pub trait Place {
+pub trait TemplateContext {
     /// The placeholders there.
     const NAMES: &'static [&'static str];
     /// Whether the name of a node stands for its address.
@@ -23,9 +25,9 @@ pub trait Place {
 
 /// What a node is started with.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum OfNode {}
+pub enum NodeContext {}
 
-impl Place for OfNode {
+impl TemplateContext for NodeContext {
     const NAMES: &'static [&'static str] = &[
         "name",
         "number",
@@ -47,18 +49,18 @@ impl Place for OfNode {
 
 /// How a node is shown in a list of nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum OfPeer {}
+pub enum PeerContext {}
 
-impl Place for OfPeer {
+impl TemplateContext for PeerContext {
     const NAMES: &'static [&'static str] = &["name", "number", "address", "port"];
     const HAS_NODES: bool = false;
 }
 
 /// What a client asks for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum OfRequest {}
+pub enum RequestContext {}
 
-impl Place for OfRequest {
+impl TemplateContext for RequestContext {
     const NAMES: &'static [&'static str] = &["key", "value", "old"];
     const HAS_NODES: bool = false;
 }
@@ -67,82 +69,91 @@ impl Place for OfRequest {
 #[derive(Clone, PartialEq, Eq)]
 pub struct Template<P> {
     text: String,
-    place: PhantomData<P>,
+    context: PhantomData<P>,
     /// The additional settings of the request that this template is the path, command or statement of.
     request_options: Option<Box<RequestOptions>>,
 }
 
 /// A text, or the name between braces with what is done to its value.
-enum Part<'t> {
+enum Segment<'t> {
     Text(&'t str),
-    Name { name: &'t str, is_base64: bool },
+    Placeholder { name: &'t str, is_base64: bool },
 }
 
 /// What may follow a name: its value as base64.
-const BASE64: &str = ":base64";
+const BASE64_SUFFIX: &str = ":base64";
 
 /// The parts of a text in their order.
-fn parts(mut text: &str) -> Vec<Part<'_>> {
-    let mut parts = Vec::new();
-    let mut from = 0;
-    while let Some(open) = text[from..].find('{').map(|at| from + at) {
-        let inside = &text[open + 1..];
-        let is_kept = inside.starts_with('{');
-        let inside = inside.strip_prefix('{').unwrap_or(inside);
-        let end = inside.find(['{', '}']).filter(|end| inside[*end..].starts_with('}') && is_name(&inside[..*end]));
-        let closes = end.is_some_and(|end| !is_kept || inside[end..].starts_with("}}"));
-        let Some(end) = end.filter(|_| closes) else {
-            from = open + 1;
+fn parse_segments(mut text: &str) -> Vec<Segment<'_>> {
+    let mut segments = Vec::new();
+    let mut search_start = 0;
+    while let Some(open) = text[search_start..].find('{').map(|offset| search_start + offset) {
+        let after_brace = &text[open + 1..];
+        let is_escaped = after_brace.starts_with('{');
+        let after_brace = after_brace.strip_prefix('{').unwrap_or(after_brace);
+        let end = after_brace
+            .find(['{', '}'])
+            .filter(|end| after_brace[*end..].starts_with('}') && is_placeholder_name(&after_brace[..*end]));
+        let is_closed = end.is_some_and(|end| !is_escaped || after_brace[end..].starts_with("}}"));
+        let Some(end) = end.filter(|_| is_closed) else {
+            search_start = open + 1;
             continue;
         };
-        if is_kept {
-            parts.extend([Part::Text(&text[..=open]), Part::Text(&inside[..=end])]);
+        if is_escaped {
+            segments.extend([Segment::Text(&text[..=open]), Segment::Text(&after_brace[..=end])]);
         } else {
-            let name = &inside[..end];
-            let is_base64 = name.ends_with(BASE64);
-            let name = name.strip_suffix(BASE64).unwrap_or(name);
-            parts.extend([Part::Text(&text[..open]), Part::Name { name, is_base64 }]);
+            let name = &after_brace[..end];
+            let is_base64 = name.ends_with(BASE64_SUFFIX);
+            let name = name.strip_suffix(BASE64_SUFFIX).unwrap_or(name);
+            segments.extend([Segment::Text(&text[..open]), Segment::Placeholder { name, is_base64 }]);
         }
-        text = &inside[end + 1 + usize::from(is_kept)..];
-        from = 0;
+        text = &after_brace[end + 1 + usize::from(is_escaped)..];
+        search_start = 0;
     }
-    parts.push(Part::Text(text));
-    parts
+    segments.push(Segment::Text(text));
+    segments
 }
 
-fn is_name(text: &str) -> bool {
-    let name = text.strip_suffix(BASE64).unwrap_or(text);
-    if OfNode::NAMES.contains(&name) {
+fn is_placeholder_name(text: &str) -> bool {
+    let name = text.strip_suffix(BASE64_SUFFIX).unwrap_or(text);
+    if NodeContext::NAMES.contains(&name) {
         return true;
     }
-    let is_plain = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
-    name.starts_with(|first: char| first.is_ascii_lowercase()) && name.bytes().all(is_plain)
+    let is_name_byte = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
+    name.starts_with(|first: char| first.is_ascii_lowercase()) && name.bytes().all(is_name_byte)
 }
 
 /// `n1`, `sentinel2`: what may be the name of a node.
-fn may_be_node(name: &str) -> bool {
+fn looks_like_node_name(name: &str) -> bool {
     name.ends_with(|last: char| last.is_ascii_digit())
 }
 
-impl<P: Place> Template<P> {
+impl<P: TemplateContext> Template<P> {
     /// The text as it is, whatever is in its braces.
     pub fn literal(text: &str) -> Template<P> {
-        let part = |part| match part {
-            Part::Text(text) => text.to_owned(),
-            Part::Name { name, is_base64 } => format!("{{{{{name}{}}}}}", if is_base64 { BASE64 } else { "" }),
+        let segment = |segment| match segment {
+            Segment::Text(text) => text.to_owned(),
+            Segment::Placeholder { name, is_base64 } => {
+                format!("{{{{{name}{}}}}}", if is_base64 { BASE64_SUFFIX } else { "" })
+            }
         };
-        Template { text: parts(text).into_iter().map(part).collect(), place: PhantomData, request_options: None }
+        Template {
+            text: parse_segments(text).into_iter().map(segment).collect(),
+            context: PhantomData,
+            request_options: None,
+        }
     }
 
     /// An `Err` names the first placeholder that there is not here.
     pub fn new(text: impl Into<String>) -> Result<Template<P>, String> {
-        let template = Template { text: text.into(), place: PhantomData, request_options: None };
-        let unknown = template.names().find(|name| !(P::NAMES.contains(name) || P::HAS_NODES && may_be_node(name)));
-        match unknown {
+        let template = Template { text: text.into(), context: PhantomData, request_options: None };
+        let unknown_name =
+            template.names().find(|name| !(P::NAMES.contains(name) || P::HAS_NODES && looks_like_node_name(name)));
+        match unknown_name {
             None => Ok(template),
             Some(name) => Err(format!(
                 "unknown placeholder `{{{name}}}`{}; valid placeholders here: {}; write `{{{{{name}}}}}` for literal braces",
-                meant(name, P::NAMES.iter().copied()),
+                did_you_mean(name, P::NAMES.iter().copied()),
                 P::NAMES.iter().map(|name| format!("{{{name}}}")).collect::<Vec<_>>().join(", "),
             )),
         }
@@ -150,9 +161,9 @@ impl<P: Place> Template<P> {
 
     /// The names in it.
     pub fn names(&self) -> impl Iterator<Item = &str> {
-        parts(&self.text).into_iter().filter_map(|part| match part {
-            Part::Name { name, .. } => Some(name),
-            Part::Text(_) => None,
+        parse_segments(&self.text).into_iter().filter_map(|part| match part {
+            Segment::Placeholder { name, .. } => Some(name),
+            Segment::Text(_) => None,
         })
     }
 
@@ -167,17 +178,17 @@ impl<P: Place> Template<P> {
     }
 
     /// With the values of its names.
-    pub fn fill(&self, value: impl Fn(&str) -> String) -> String {
-        let filled = parts(&self.text).into_iter().map(|part| match part {
-            Part::Text(text) => text.to_owned(),
-            Part::Name { name, is_base64: false } => value(name),
-            Part::Name { name, is_base64: true } => BASE64_STANDARD.encode(value(name)),
+    pub fn fill(&self, lookup: impl Fn(&str) -> String) -> String {
+        let pieces = parse_segments(&self.text).into_iter().map(|segment| match segment {
+            Segment::Text(text) => text.to_owned(),
+            Segment::Placeholder { name, is_base64: false } => lookup(name),
+            Segment::Placeholder { name, is_base64: true } => BASE64_STANDARD.encode(lookup(name)),
         });
-        filled.collect()
+        pieces.collect()
     }
 }
 
-impl Template<OfRequest> {
+impl Template<RequestContext> {
     pub(super) fn request_options(&self) -> Option<&RequestOptions> {
         self.request_options.as_deref()
     }
@@ -199,7 +210,7 @@ impl<P> Serialize for Template<P> {
     }
 }
 
-impl<'de, P: Place> Deserialize<'de> for Template<P> {
+impl<'de, P: TemplateContext> Deserialize<'de> for Template<P> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Template<P>, D::Error> {
         Template::new(String::deserialize(deserializer)?).map_err(serde::de::Error::custom)
     }
@@ -210,27 +221,27 @@ mod tests {
     use super::*;
 
     #[track_caller]
-    fn check(text: &str, expected: &str) {
-        let template = Template::<OfRequest>::new(text).expect("the placeholders are valid");
+    fn assert_expands_to(text: &str, expected: &str) {
+        let template = Template::<RequestContext>::new(text).expect("the placeholders are valid");
         assert_eq!(template.fill(|name| format!("<{name}>")), expected);
     }
 
     #[test]
-    fn only_names_in_braces_are_filled_in() {
-        check("/kv/{key}?was={old}", "/kv/<key>?was=<old>");
-        check(r#"{"k":{"v":{value}}}"#, r#"{"k":{"v":<value>}}"#);
-        check("{key:base64}", "PGtleT4=");
-        check("{} { key } ${HOME} {", "{} { key } ${HOME} {");
-        check("{{key}} and {key}", "{key} and <key>");
+    fn expands_only_lowercase_names_in_braces() {
+        assert_expands_to("/kv/{key}?was={old}", "/kv/<key>?was=<old>");
+        assert_expands_to(r#"{"k":{"v":{value}}}"#, r#"{"k":{"v":<value>}}"#);
+        assert_expands_to("{key:base64}", "PGtleT4=");
+        assert_expands_to("{} { key } ${HOME} {", "{} { key } ${HOME} {");
+        assert_expands_to("{{key}} and {key}", "{key} and <key>");
     }
 
     #[test]
-    fn what_is_no_placeholder_is_told_with_what_was_meant() {
-        let error = Template::<OfNode>::new("{adress}:80").expect_err("the placeholder is misspelled");
+    fn rejects_an_unknown_placeholder_with_a_suggestion() {
+        let error = Template::<NodeContext>::new("{adress}:80").expect_err("the placeholder is misspelled");
         assert!(error.starts_with("unknown placeholder `{adress}` (did you mean `address`?)"), "{error}");
         assert!(error.ends_with("`{{adress}}` for literal braces"), "{error}");
-        let master = Template::<OfNode>::new("{n1}").expect("a node's address");
-        assert_eq!(master.nodes().collect::<Vec<_>>(), ["n1"]);
-        assert!(Template::<OfRequest>::new("{n1}").is_err());
+        let template = Template::<NodeContext>::new("{n1}").expect("a node's address");
+        assert_eq!(template.nodes().collect::<Vec<_>>(), ["n1"]);
+        assert!(Template::<RequestContext>::new("{n1}").is_err());
     }
 }

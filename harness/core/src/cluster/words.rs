@@ -7,7 +7,7 @@ use std::ops::Deref;
 use serde::de::{Error, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
 
-use super::template::{Place, Template};
+use super::template::{Template, TemplateContext};
 
 /// The words of a command, at least one.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -22,14 +22,14 @@ impl<P> Words<P> {
 
     /// Changes some of the words.
     #[must_use]
-    pub fn map(self, change: impl FnMut(Template<P>) -> Template<P>) -> Words<P> {
-        Words(self.0.into_iter().map(change).collect())
+    pub fn map(self, transform: impl FnMut(Template<P>) -> Template<P>) -> Words<P> {
+        Words(self.0.into_iter().map(transform).collect())
     }
 
     /// Puts other words in the place of some.
     #[must_use]
-    pub fn flat_map(self, change: impl FnMut(Template<P>) -> Vec<Template<P>>) -> Words<P> {
-        Words(self.0.into_iter().flat_map(change).collect())
+    pub fn flat_map(self, transform: impl FnMut(Template<P>) -> Vec<Template<P>>) -> Words<P> {
+        Words(self.0.into_iter().flat_map(transform).collect())
     }
 }
 
@@ -41,9 +41,9 @@ impl<P> Deref for Words<P> {
     }
 }
 
-impl<'de, P: Place> Deserialize<'de> for Words<P> {
+impl<'de, P: TemplateContext> Deserialize<'de> for Words<P> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Words<P>, D::Error> {
-        let words = deserializer.deserialize_any(OneOrMany(PhantomData))?;
+        let words = deserializer.deserialize_any(WordsVisitor(PhantomData))?;
         if words.is_empty() {
             return Err(Error::custom("a command needs at least one word"));
         }
@@ -51,9 +51,9 @@ impl<'de, P: Place> Deserialize<'de> for Words<P> {
     }
 }
 
-struct OneOrMany<P>(PhantomData<P>);
+struct WordsVisitor<P>(PhantomData<P>);
 
-impl<'de, P: Place> Visitor<'de> for OneOrMany<P> {
+impl<'de, P: TemplateContext> Visitor<'de> for WordsVisitor<P> {
     type Value = Vec<Template<P>>;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -69,11 +69,11 @@ impl<'de, P: Place> Visitor<'de> for OneOrMany<P> {
         text.split_whitespace().map(|word| Template::new(word).map_err(E::custom)).collect()
     }
 
-    fn visit_seq<A: SeqAccess<'de>>(self, mut words: A) -> Result<Vec<Template<P>>, A::Error> {
-        let mut all = Vec::new();
-        while let Some(word) = words.next_element()? {
-            all.push(word);
+    fn visit_seq<A: SeqAccess<'de>>(self, mut seq: A) -> Result<Vec<Template<P>>, A::Error> {
+        let mut words = Vec::new();
+        while let Some(word) = seq.next_element()? {
+            words.push(word);
         }
-        Ok(all)
+        Ok(words)
     }
 }

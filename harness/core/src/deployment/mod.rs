@@ -19,23 +19,23 @@ use futures::future::LocalBoxFuture;
 use netsplit_checker::{Checker, Evidence, Value};
 use netsplit_runtime::net::Net;
 use netsplit_runtime::net::call::CallError;
-use netsplit_runtime::node::dice::dice;
+use netsplit_runtime::node::dice::labeled_rng;
 use netsplit_runtime::system::Fsync;
-use netsplit_workloads::load::Keys;
-use netsplit_workloads::{Client, Promise, Script, Shape, Workload};
+use netsplit_workloads::load::KeyDistribution;
+use netsplit_workloads::{Client, ConsistencyGuarantee, Script, Shape, Workload};
 use turmoil::Sim;
 
 use crate::cluster::node_program::NodeProgram;
-use crate::cluster::{Mounts, NotAllowed, ProgramCluster};
-use crate::dialogue::Protocol;
+use crate::cluster::{Mounts, ProgramCluster, ProgramsNotAllowedError};
 use crate::recording::error_kinds::ErrorKinds;
 use crate::recording::{Mistake, Panicked, Recording};
-use crate::untrusted::quoted;
+use crate::stdio_protocol::Protocol;
+use crate::untrusted::shell_quote;
 use rust_nodes::RustNodes;
 pub use settings::Settings;
 
 /// The usual step of a simulation.
-pub const TICK_MS: u64 = 5;
+pub const DEFAULT_TICK_MS: u64 = 5;
 
 /// The function that returns the deployment for a config. `netsplit-programs` registers it at link time.
 pub struct ProgramDeployments(pub fn(&ProgramCluster) -> Box<dyn Deployment + '_>);
@@ -43,34 +43,37 @@ pub struct ProgramDeployments(pub fn(&ProgramCluster) -> Box<dyn Deployment + '_
 inventory::collect!(ProgramDeployments);
 
 /// What runs on the nodes of a plan that has this description of its programs, or none.
-pub fn of(cluster: Option<&ProgramCluster>) -> Box<dyn Deployment + '_> {
+pub fn for_cluster(cluster: Option<&ProgramCluster>) -> Box<dyn Deployment + '_> {
     match cluster {
         None => Box::new(RustNodes),
         Some(cluster) => {
-            let registered = inventory::iter::<ProgramDeployments>.into_iter().next();
-            let ProgramDeployments(deploy) = registered.expect("a crate that runs configs links `netsplit-programs`");
+            let registration = inventory::iter::<ProgramDeployments>.into_iter().next();
+            let ProgramDeployments(deploy) = registration.expect("a crate that runs configs links `netsplit-programs`");
             deploy(cluster)
         }
     }
 }
 
-/// Returns the names of all nodes. The first `asked` nodes receive client requests.
-pub fn node_names(cluster: Option<&ProgramCluster>, asked: usize) -> Vec<String> {
-    cluster.map_or_else(|| (1..=asked).map(|n| format!("n{n}")).collect(), |cluster| cluster.node_names(asked))
+/// Returns the names of all nodes. The first `client_facing_count` nodes receive client requests.
+pub fn node_names(cluster: Option<&ProgramCluster>, client_facing_count: usize) -> Vec<String> {
+    cluster.map_or_else(
+        || (1..=client_facing_count).map(|n| format!("n{n}")).collect(),
+        |cluster| cluster.node_names(client_facing_count),
+    )
 }
 
 /// Returns the nodes among `nodes` that receive client requests.
-pub fn asked(cluster: Option<&ProgramCluster>, nodes: &[String]) -> Vec<String> {
-    cluster.map_or_else(|| nodes.to_vec(), |cluster| cluster.asked(nodes))
+pub fn client_facing_nodes(cluster: Option<&ProgramCluster>, nodes: &[String]) -> Vec<String> {
+    cluster.map_or_else(|| nodes.to_vec(), |cluster| cluster.client_facing_nodes(nodes))
 }
 
 /// Returns the command-line arguments that select the system named `system`.
-pub fn flags(cluster: Option<&ProgramCluster>, system: &str) -> String {
+pub fn format_system_flags(cluster: Option<&ProgramCluster>, system: &str) -> String {
     let Some(ProgramCluster { file, date, real_time, .. }) = cluster else { return system.to_owned() };
-    let named = file.as_ref().map_or_else(|| system.to_owned(), |file| format!("--config {}", quoted(file)));
+    let system_arg = file.as_ref().map_or_else(|| system.to_owned(), |file| format!("--config {}", shell_quote(file)));
     let date = date.as_ref().map(|date| format!(" --date {date}"));
     let real_time = real_time.then(|| " --real-time".to_owned());
-    [Some(named), date, real_time].into_iter().flatten().collect()
+    [Some(system_arg), date, real_time].into_iter().flatten().collect()
 }
 
 /// What is tested. What most kinds have in common needs no words of a new one.
@@ -91,7 +94,7 @@ pub trait Deployment {
 
     /// What each client does.
     fn scripts(&self, workload: &Workload, seed: u64, shape: &Shape) -> Vec<Script> {
-        (workload.generate)(&mut dice(seed, workload.name), shape)
+        (workload.generate)(&mut labeled_rng(seed, workload.name), shape)
     }
 
     /// A client, each of whose calls has this deadline.
@@ -105,12 +108,17 @@ pub trait Deployment {
     ) -> Box<dyn Client>;
 
     /// The checkers that judge a history.
-    fn checkers(&self, workload: &Workload, promise: Promise, _errors: &ErrorKinds) -> Vec<Box<dyn Checker>> {
-        (workload.checkers)(promise)
+    fn checkers(
+        &self,
+        workload: &Workload,
+        guarantee: ConsistencyGuarantee,
+        _errors: &ErrorKinds,
+    ) -> Vec<Box<dyn Checker>> {
+        (workload.checkers)(guarantee)
     }
 
     /// The programs of its hosts, and of its clients if they are programs; `None` if there are none.
-    fn programs(&self, _run: &Size<'_>) -> Result<Option<Installed>, NotAllowed> {
+    fn programs(&self, _run: &RunParams<'_>) -> Result<Option<InstalledPrograms>, ProgramsNotAllowedError> {
         Ok(None)
     }
 
@@ -131,10 +139,10 @@ pub trait Server {
     fn timeouts(&self) -> Vec<Duration>;
 
     /// How many clients this seed has and how fast they ask, where nobody says it.
-    fn clients_and_rate(&self, seed: u64, usual: (usize, u32)) -> (usize, u32);
+    fn clients_and_rate(&self, seed: u64, defaults: (usize, u32)) -> (usize, u32);
 
     /// The keys of this seed, if they are drawn.
-    fn keys(&self, workload: &Workload, seed: u64) -> Option<Keys>;
+    fn keys(&self, workload: &Workload, seed: u64) -> Option<KeyDistribution>;
 
     /// Checks once whether a node is ready for clients.
     fn try_ready<'a>(&'a self, net: &'a Net, node: &'a Arc<str>, deadline: Duration) -> Attempt<'a>;
@@ -152,7 +160,7 @@ pub trait Server {
 /// Nodes that exchange messages in a format that netsplit understands.
 pub trait MessageProtocol {
     /// The command that draws these runs of it, if it has one of its own.
-    fn command(&self, runs: &Runs<'_>) -> Option<String>;
+    fn command(&self, runs: &RunSelection<'_>) -> Option<String>;
 
     /// Starts what its nodes may ask beside one another.
     fn start_services(&self, sim: &mut Sim<'_>, seed: u64, net: &dyn Fn(&str) -> Net);
@@ -167,7 +175,7 @@ pub trait MessageProtocol {
     fn in_messages(&self, value: &Value) -> Vec<String>;
 
     /// Whether a node logged only a message that the network has carried, too.
-    fn is_message(&self, logged: &str) -> bool;
+    fn is_message(&self, log_line: &str) -> bool;
 }
 
 /// One try to use a node.
@@ -192,10 +200,10 @@ pub struct Timing {
 }
 
 /// The least time that nodes have to answer the final reads.
-pub const RECOVERY: Duration = Duration::from_secs(10);
+pub const MIN_RECOVERY_TIME: Duration = Duration::from_secs(10);
 
 /// What the programs of a run depend on beside their description.
-pub struct Size<'p> {
+pub struct RunParams<'p> {
     /// The workload of the run.
     pub workload: &'p Workload,
     /// The names of all nodes.
@@ -213,7 +221,7 @@ pub struct Size<'p> {
 }
 
 /// The runs that a command draws.
-pub struct Runs<'p> {
+pub struct RunSelection<'p> {
     /// Their length, the rate of all requests, and how many clients there are; not known of a plan that was cut down.
     pub size: Option<(Duration, u32, usize)>,
     /// The names of the nemeses, separated by commas.
@@ -223,7 +231,7 @@ pub struct Runs<'p> {
 }
 
 /// Programs, ready to be started.
-pub struct Installed {
+pub struct InstalledPrograms {
     /// That of each host that has one.
     pub nodes: BTreeMap<String, NodeProgram>,
     /// That of each client with its arguments; none if clients are netsplit's own.
@@ -231,9 +239,9 @@ pub struct Installed {
     /// The port that clients ask.
     pub port: u16,
     /// The ports on which they may reach one another, if they run in real time.
-    pub in_real_time: Option<BTreeSet<u16>>,
+    pub real_time_ports: Option<BTreeSet<u16>>,
     /// What the clocks of their machines show when the run begins, since the epoch.
-    pub clocks_begin: Option<Duration>,
+    pub initial_clock_time: Option<Duration>,
     /// How they speak by their standard input and output, if they do.
     pub protocol: Option<Rc<dyn Protocol>>,
     /// The host directories that they see in a special way.

@@ -9,12 +9,12 @@ use netsplit_runtime::node::{REDIS, REDIS_PORT};
 use netsplit_runtime::system::Fsync;
 use netsplit_workloads::{Client, Workload};
 
-use super::{Deployment, Installed, Settings, Size, TICK_MS, Timing};
+use super::{DEFAULT_TICK_MS, Deployment, InstalledPrograms, RunParams, Settings, Timing};
 use crate::cluster::node_program::NodeProgram;
-use crate::cluster::{Mounts, NotAllowed};
+use crate::cluster::{Mounts, ProgramsNotAllowedError};
 
 /// How long the set-up may take, if there is one.
-const SETUP: Duration = Duration::from_secs(3);
+const SETUP_DURATION: Duration = Duration::from_secs(3);
 
 /// Their system says how a node starts, and the workload how clients ask it.
 pub(super) struct RustNodes;
@@ -25,40 +25,40 @@ impl Deployment for RustNodes {
     }
 
     fn spared(&self, family: &str) -> Option<String> {
-        let is_order = INTERLEAVE.families.contains(&family);
-        is_order.then(|| {
+        let is_interleave = INTERLEAVE.families.contains(&family);
+        is_interleave.then(|| {
             "`interleave` only applies to real programs, because a simulated node has a single thread".to_owned()
         })
     }
 
     fn timing(&self, _rate: u32, _clients: usize, has_setup: bool) -> Timing {
         Timing {
-            start: if has_setup { SETUP } else { Duration::ZERO },
+            start: if has_setup { SETUP_DURATION } else { Duration::ZERO },
             quiet: Duration::from_secs(1),
-            recovery: super::RECOVERY,
+            recovery: super::MIN_RECOVERY_TIME,
             deadline: Duration::from_secs(1),
-            tick_ms: TICK_MS,
+            tick_ms: DEFAULT_TICK_MS,
             client_link_ms: None,
             node_link_ms: None,
         }
     }
 
     /// Their Redis may be a real one.
-    fn programs(&self, run: &Size<'_>) -> Result<Option<Installed>, NotAllowed> {
+    fn programs(&self, run: &RunParams<'_>) -> Result<Option<InstalledPrograms>, ProgramsNotAllowedError> {
         let Some(fsync) = run.redis else { return Ok(None) };
-        let syncs = if fsync == Fsync::EverySecond { "everysec" } else { "always" };
+        let appendfsync = if fsync == Fsync::EverySecond { "everysec" } else { "always" };
         let port = REDIS_PORT.to_string();
         let command = [
             &["redis-server", "--port", &port, "--protected-mode", "no", "--databases", "1", "--loglevel", "warning"][..],
-            &["--save", "", "--appendonly", "yes", "--appendfsync", syncs, "--auto-aof-rewrite-percentage", "0"],
+            &["--save", "", "--appendonly", "yes", "--appendfsync", appendfsync, "--auto-aof-rewrite-percentage", "0"],
         ];
         let command = command.concat().into_iter().map(str::to_owned).collect();
-        Ok(Some(Installed {
+        Ok(Some(InstalledPrograms {
             nodes: BTreeMap::from([(REDIS.to_owned(), NodeProgram { command, ..NodeProgram::default() })]),
             clients: Vec::new(),
             port: REDIS_PORT,
-            in_real_time: None,
-            clocks_begin: None,
+            real_time_ports: None,
+            initial_clock_time: None,
             protocol: None,
             mounts: Mounts::default(),
         }))

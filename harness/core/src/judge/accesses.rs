@@ -30,48 +30,50 @@ pub(super) struct Accesses<'h> {
 }
 
 impl<'h> Accesses<'h> {
-    pub(super) fn of(operations: &[Operation<'h>]) -> Accesses<'h> {
-        let mut all = Accesses::default();
+    pub(super) fn from_operations(operations: &[Operation<'h>]) -> Accesses<'h> {
+        let mut accesses = Accesses::default();
         for &operation in operations {
-            let (key, asked) = (&operation.invocation.key, &operation.invocation.value);
-            let answer = if let Outcome::Ok(value) = operation.outcome() { Some(value) } else { None };
+            let (key, request) = (&operation.invocation.key, &operation.invocation.value);
+            let response = if let Outcome::Ok(value) = operation.outcome() { Some(value) } else { None };
             let access = |key, value| Access { operation, key, value };
             match operation.f() {
-                "write" | "cas" | "add" | "enqueue" => all.writes.push(access(key, items(asked).last())),
-                "increment" => all.writes.push(access(key, None)),
-                "read" | "dequeue" | "drain" => all.reads.push(access(key, answer)),
+                "write" | "cas" | "add" | "enqueue" => accesses.writes.push(access(key, items(request).last())),
+                "increment" => accesses.writes.push(access(key, None)),
+                "read" | "dequeue" | "drain" => accesses.reads.push(access(key, response)),
                 "txn" => {
-                    for step in items(answer.unwrap_or(asked)) {
-                        let [f, key, value] = items(step) else { continue };
-                        let kind = if f.as_text() == Some("r") { &mut all.reads } else { &mut all.writes };
-                        kind.push(access(key, Some(value)));
+                    for micro_op in items(response.unwrap_or(request)) {
+                        let [f, key, value] = items(micro_op) else { continue };
+                        let list = if f.as_text() == Some("r") { &mut accesses.reads } else { &mut accesses.writes };
+                        list.push(access(key, Some(value)));
                     }
                 }
                 _ => {}
             }
         }
-        all
+        accesses
     }
 
     /// Writes, each with a read that shows it. A count above 0 shows some increment.
-    pub(super) fn shown(&self) -> impl Iterator<Item = (&Access<'h>, &Access<'h>)> {
+    pub(super) fn observed_writes(&self) -> impl Iterator<Item = (&Access<'h>, &Access<'h>)> {
         let writes: BTreeMap<_, _> = self.writes.iter().map(|write| ((write.key, write.value), write)).collect();
-        let read =
-            self.reads.iter().flat_map(|read| read.value.into_iter().flat_map(items).map(move |item| (read, item)));
-        read.filter_map(move |(read, item)| {
-            let increment = || writes.get(&(read.key, None)).filter(|_| item.as_int() > Some(0));
-            Some((*writes.get(&(read.key, Some(item))).or_else(increment)?, read))
+        let read_items = self
+            .reads
+            .iter()
+            .flat_map(|read_items| read_items.value.into_iter().flat_map(items).map(move |item| (read_items, item)));
+        read_items.filter_map(move |(read_items, item)| {
+            let increment = || writes.get(&(read_items.key, None)).filter(|_| item.as_int() > Some(0));
+            Some((*writes.get(&(read_items.key, Some(item))).or_else(increment)?, read_items))
         })
     }
 
     /// Whether a read shows a higher count than the increments that were asked of its own node until then.
-    pub(super) fn counts_others(&self, read: &Access<'_>) -> bool {
+    pub(super) fn includes_remote_increments(&self, read: &Access<'_>) -> bool {
         let increments = || self.writes.iter().filter(|write| write.value.is_none() && write.key == read.key);
         let count = read.value.and_then(Value::as_int).and_then(|count| usize::try_from(count).ok());
-        let is_own = |write: &&Access<'_>| {
+        let is_local = |write: &&Access<'_>| {
             write.node() == read.node() && Some(write.operation.invoked_at) < read.operation.completed_at
         };
-        increments().next().is_some() && count > Some(increments().filter(is_own).count())
+        increments().next().is_some() && count > Some(increments().filter(is_local).count())
     }
 }
 

@@ -8,9 +8,9 @@ use std::time::Duration;
 
 use netsplit_checker::{Evidence, History, Operation, Outcome, Verdict};
 
-use super::{Judged, answered};
+use super::{CheckerResult, unanswered};
 use crate::plan::case::Case;
-use crate::untrusted::shown;
+use crate::untrusted::sanitize;
 
 /// Minimum number of timeouts for a finding.
 const MIN_TIMEOUTS: usize = 3;
@@ -42,13 +42,13 @@ enum Conditions {
 }
 
 impl<'h> MainPhase<'h> {
-    pub(super) fn of(case: &Case, history: &'h History) -> MainPhase<'h> {
+    pub(super) fn new(case: &Case, history: &'h History) -> MainPhase<'h> {
         let phase = Duration::from_millis(case.start_ms)..Duration::from_millis(case.length_ms);
         let mut operations = history.operations().unwrap_or_default();
         operations.retain(|operation| phase.contains(&operation.invocation.time));
-        let conditions = if !answered::is_fault_free(case) {
+        let conditions = if !unanswered::is_fault_free(case) {
             Conditions::Faults
-        } else if answered::has_fast_links(case) && !case.cannot_repeat() {
+        } else if unanswered::has_fast_links(case) && !case.is_nondeterministic() {
             Conditions::Ideal
         } else {
             Conditions::Slow
@@ -57,7 +57,7 @@ impl<'h> MainPhase<'h> {
     }
 
     /// Returns a finding if most operations of one type timed out although nothing was wrong.
-    pub(super) fn finding(&self) -> Option<Judged> {
+    pub(super) fn finding(&self) -> Option<CheckerResult> {
         let (f, total, timeouts) = self.mostly_timed_out().filter(|_| self.conditions == Conditions::Ideal)?;
         let (first, deadline) = (timeouts[0].index(), humantime::format_duration(self.deadline));
         let evidence = Evidence {
@@ -72,17 +72,17 @@ impl<'h> MainPhase<'h> {
             ],
             ..Evidence::default()
         };
-        Some(Judged { checker: answered::CHECKER.into(), verdict: Verdict::Invalid(vec![evidence]) })
+        Some(CheckerResult { checker: unanswered::CHECKER.into(), verdict: Verdict::Invalid(vec![evidence]) })
     }
 
     /// Returns the reason if too few requests succeeded to conclude anything from a pass.
     pub(super) fn inconclusive_reason(&self) -> Option<String> {
         let has_faults = self.conditions == Conditions::Faults;
-        let all: Vec<&Operation<'_>> = self.operations.iter().collect();
+        let requests: Vec<&Operation<'_>> = self.operations.iter().collect();
         let reads: Vec<&Operation<'_>> = self.operations.iter().filter(|operation| operation.f() == "read").collect();
         let min_read_percent = if has_faults { MIN_SUCCESS_PERCENT } else { MIN_FAULT_FREE_READ_PERCENT };
-        let shortfall =
-            shortfall("requests", &all, MIN_SUCCESS_PERCENT).or_else(|| shortfall("reads", &reads, min_read_percent));
+        let shortfall = describe_low_success_rate("requests", &requests, MIN_SUCCESS_PERCENT)
+            .or_else(|| describe_low_success_rate("reads", &reads, min_read_percent));
         if has_faults {
             return shortfall.map(|reason| format!("{reason}. Try fewer or shorter faults, or a longer run"));
         }
@@ -98,7 +98,7 @@ impl<'h> MainPhase<'h> {
         for operation in &self.operations {
             let (total, timeouts) = by_type.entry(operation.f()).or_default();
             *total += 1;
-            timeouts.extend(answered::timed_out(operation, self.deadline).then_some(*operation));
+            timeouts.extend(unanswered::timed_out(operation, self.deadline).then_some(*operation));
         }
         let mut types = by_type.into_iter().map(|(f, (total, timeouts))| (f, total, timeouts));
         types.find(|(_, total, timeouts)| timeouts.len() >= MIN_TIMEOUTS && 2 * timeouts.len() > *total)
@@ -106,14 +106,14 @@ impl<'h> MainPhase<'h> {
 }
 
 /// Describes `operations` if fewer than `min_percent` of them succeeded.
-fn shortfall(noun: &str, operations: &[&Operation<'_>], min_percent: usize) -> Option<String> {
+fn describe_low_success_rate(noun: &str, operations: &[&Operation<'_>], min_percent: usize) -> Option<String> {
     let total = operations.len();
     let succeeded = operations.iter().filter(|operation| matches!(operation.outcome(), Outcome::Ok(_))).count();
     if total < MIN_REQUESTS || succeeded * 100 >= total * min_percent {
         return None;
     }
     let error = operations.iter().find_map(|operation| operation.completion?.error.as_deref());
-    let error = error.map(|error| format!(". The first error was: {}", shown(error, 200))).unwrap_or_default();
+    let error = error.map(|error| format!(". The first error was: {}", sanitize(error, 200))).unwrap_or_default();
     Some(format!(
         "only {succeeded} of {total} {noun} succeeded ({}%), and a conclusive run needs {min_percent}%{error}",
         succeeded * 100 / total
@@ -133,9 +133,9 @@ mod tests {
 
     fn verdict(conditions: Conditions, groups: &[Group]) -> &'static str {
         let mut history = History::default();
-        for &(_, f, end, duration) in groups.iter().flat_map(|group| std::iter::repeat_n(group, group.0)) {
+        for &(_, f, outcome, duration) in groups.iter().flat_map(|group| std::iter::repeat_n(group, group.0)) {
             let process = Actor::Process(history.events.len() as u64);
-            for (kind, time) in [(Kind::Invoke, Duration::ZERO), (end, duration)] {
+            for (kind, time) in [(Kind::Invoke, Duration::ZERO), (outcome, duration)] {
                 let (index, process) = (history.events.len() as u64, process.clone());
                 let (key, value) = (Value::Nil, Value::Nil);
                 history.events.push(Event {
@@ -160,7 +160,7 @@ mod tests {
     }
 
     #[test]
-    fn the_verdict_depends_on_the_share_of_failures_and_on_what_excuses_them() {
+    fn verdict_depends_on_failure_rate_and_conditions() {
         let ok = |count, f| (count, f, Kind::Ok, Duration::ZERO);
         let error = |count, f| (count, f, Kind::Fail, Duration::ZERO);
         let timeout = |count, f| (count, f, if f == "read" { Kind::Fail } else { Kind::Info }, DEADLINE);
@@ -176,9 +176,9 @@ mod tests {
             // Shrunk runs are too small for a share to mean anything.
             (vec![timeout(2, "write"), error(5, "read")], ["pass"; 3]),
         ] {
-            let found = [Conditions::Ideal, Conditions::Slow, Conditions::Faults]
+            let actual = [Conditions::Ideal, Conditions::Slow, Conditions::Faults]
                 .map(|conditions| verdict(conditions, &groups));
-            assert_eq!(found, expected, "{groups:?}");
+            assert_eq!(actual, expected, "{groups:?}");
         }
     }
 }

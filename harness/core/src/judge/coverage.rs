@@ -17,10 +17,10 @@ use crate::plan::case::Case;
 use crate::recording::Recording;
 
 /// Most hosts whose bipartitions are all a goal: 63 of them.
-const MOST_FOR_BIPARTITIONS: usize = 7;
+const MAX_BIPARTITION_HOSTS: usize = 7;
 
 /// The chance that random cuts may leave a goal uncovered.
-const MISSED: f64 = 0.05;
+const MISS_PROBABILITY: f64 = 0.05;
 
 /// A kind of goal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -42,7 +42,7 @@ pub enum Goal {
 }
 
 impl Goal {
-    fn word(self) -> &'static str {
+    fn label(self) -> &'static str {
         match self {
             Goal::Split => "host pairs partitioned",
             Goal::Isolated => "hosts isolated",
@@ -55,7 +55,7 @@ impl Goal {
     }
 
     /// The chance that a cut into two random sides covers one goal of this kind, of `hosts` hosts; `None` if it is not about cuts.
-    fn chance(self, hosts: usize) -> Option<f64> {
+    fn hit_probability(self, hosts: usize) -> Option<f64> {
         let bipartitions = || 2_f64.powi(i32::try_from(hosts).unwrap_or(i32::MAX) - 1) - 1.0;
         match self {
             Goal::Split => Some(2_f64.powi(i32::try_from(hosts).unwrap_or(i32::MAX) - 2) / bipartitions()),
@@ -68,256 +68,266 @@ impl Goal {
 /// The goals of one run or of a batch: all of them, and which were reached.
 #[derive(Clone, Debug, Default)]
 pub struct Coverage {
-    hosts: usize,
+    host_count: usize,
     goals: BTreeMap<Goal, BTreeMap<String, bool>>,
 }
 
 impl Coverage {
     /// What the run of `case` covered.
-    pub fn of(case: &Case, recording: &Recording) -> Coverage {
+    pub fn from_run(case: &Case, recording: &Recording) -> Coverage {
         let hosts = case.cluster().hosts();
-        let mut coverage = Coverage { hosts: hosts.len(), goals: BTreeMap::new() };
+        let mut coverage = Coverage { host_count: hosts.len(), goals: BTreeMap::new() };
         let families: BTreeSet<&str> = case.families().into_iter().collect();
-        let has = |names: &[&str]| names.iter().any(|name| families.contains(name));
-        let network = Network::of(case, recording, &hosts);
-        if has(&["partition", "flapping"]) {
-            coverage.cuts(&network, &hosts);
+        let has_any_family = |names: &[&str]| names.iter().any(|name| families.contains(name));
+        let network = Network::from_run(case, recording, &hosts);
+        if has_any_family(&["partition", "flapping"]) {
+            coverage.record_partitions(&network, &hosts);
         }
-        if has(&["one-way"]) {
-            coverage.one_way(&network, &hosts);
+        if has_any_family(&["one-way"]) {
+            coverage.record_one_way_links(&network, &hosts);
         }
-        if has(&["crash", "power-loss", "amnesia"]) {
-            coverage.crashes(case, recording, &hosts);
+        if has_any_family(&["crash", "power-loss", "amnesia"]) {
+            coverage.record_crashes(case, recording, &hosts);
         }
         if families.iter().any(|family| *family != "none") {
-            coverage.reads(case, recording);
+            coverage.record_reads(case, recording);
         }
         coverage
     }
 
     /// Takes in what another run covered.
     pub fn add(&mut self, other: &Coverage) {
-        self.hosts = self.hosts.max(other.hosts);
+        self.host_count = self.host_count.max(other.host_count);
         for (goal, names) in &other.goals {
             for (name, covered) in names {
-                self.goal(*goal, name.clone(), *covered);
+                self.record_goal(*goal, name.clone(), *covered);
             }
         }
     }
 
     /// One line a kind of goal: how many of all, what is missing, and how many random cuts it takes.
-    pub fn lines(&self) -> Vec<String> {
+    pub fn summary_lines(&self) -> Vec<String> {
         let counts = self.goals.iter().filter(|(_, names)| !names.is_empty()).map(|(goal, names)| {
             let covered = names.values().filter(|covered| **covered).count();
-            let needed =
-                goal.chance(self.hosts).filter(|chance| *chance < 1.0).map(|chance| needed(names.len(), chance));
-            let needed = needed
-                .map(|cuts| format!("; {cuts} random partitions would cover all of them with 95% probability"))
+            let estimate = goal
+                .hit_probability(self.host_count)
+                .filter(|probability| *probability < 1.0)
+                .map(|probability| partitions_needed(names.len(), probability));
+            let estimate = estimate
+                .map(|partitions| {
+                    format!("; {partitions} random partitions would cover all of them with 95% probability")
+                })
                 .unwrap_or_default();
-            format!("{covered}/{} {}{needed}", names.len(), goal.word())
+            format!("{covered}/{} {}{estimate}", names.len(), goal.label())
         });
         counts.collect()
     }
 
     /// The goals that were not reached, each in words.
     pub fn missing(&self) -> Vec<String> {
-        let all =
+        let goals =
             self.goals.iter().flat_map(|(goal, names)| names.iter().map(move |(name, covered)| (goal, name, covered)));
-        all.filter(|(.., covered)| !**covered).map(|(goal, name, _)| format!("{}: {name}", goal.word())).collect()
+        goals.filter(|(.., covered)| !**covered).map(|(goal, name, _)| format!("{}: {name}", goal.label())).collect()
     }
 
-    fn goal(&mut self, goal: Goal, name: String, covered: bool) {
+    fn record_goal(&mut self, goal: Goal, name: String, covered: bool) {
         *self.goals.entry(goal).or_default().entry(name).or_default() |= covered;
     }
 
-    fn cuts(&mut self, network: &Network, hosts: &[String]) {
+    fn record_partitions(&mut self, network: &Network, hosts: &[String]) {
         for (a, name) in hosts.iter().enumerate() {
-            let partners: Vec<usize> = (0..hosts.len()).filter(|b| network.talk(a, *b)).collect();
-            for b in partners.iter().copied().filter(|b| a < *b) {
-                let split = network.moments.iter().any(|moment| moment.splits(a, b));
-                self.goal(Goal::Split, format!("{name}–{}", hosts[b]), split);
+            let peers: Vec<usize> = (0..hosts.len()).filter(|b| network.communicate(a, *b)).collect();
+            for b in peers.iter().copied().filter(|b| a < *b) {
+                let split = network.intervals.iter().any(|interval| interval.blocks_traffic(a, b));
+                self.record_goal(Goal::Split, format!("{name}–{}", hosts[b]), split);
             }
-            if !partners.is_empty() {
-                let alone = |moment: &Moment| {
-                    partners.iter().all(|b| moment.parts(a, *b)) && partners.iter().any(|b| moment.splits(a, *b))
+            if !peers.is_empty() {
+                let is_isolated = |interval: &Interval| {
+                    peers.iter().all(|b| interval.is_partitioned(a, *b))
+                        && peers.iter().any(|b| interval.blocks_traffic(a, *b))
                 };
-                self.goal(Goal::Isolated, name.clone(), network.moments.iter().any(alone));
+                self.record_goal(Goal::Isolated, name.clone(), network.intervals.iter().any(is_isolated));
             }
         }
-        if hosts.len() <= MOST_FOR_BIPARTITIONS {
-            self.bipartitions(network, hosts);
+        if hosts.len() <= MAX_BIPARTITION_HOSTS {
+            self.record_bipartitions(network, hosts);
         }
     }
 
     /// A side is a set of hosts as bits; the side of the first host names the bipartition.
-    fn bipartitions(&mut self, network: &Network, hosts: &[String]) {
-        let all = (1_usize << hosts.len()) - 1;
-        for side in (1..all).filter(|side| side & 1 == 1) {
-            let is_in = |host: usize| side >> host & 1 == 1;
+    fn record_bipartitions(&mut self, network: &Network, hosts: &[String]) {
+        let all_hosts_mask = (1_usize << hosts.len()) - 1;
+        for side in (1..all_hosts_mask).filter(|side| side & 1 == 1) {
+            let is_on_side = |host: usize| side >> host & 1 == 1;
             let pairs = || (0..hosts.len()).flat_map(|a| (a + 1..hosts.len()).map(move |b| (a, b)));
-            let covered = network.moments.iter().any(|moment| {
-                pairs().all(|(a, b)| moment.parts(a, b) == (is_in(a) != is_in(b)))
-                    && pairs().any(|(a, b)| moment.splits(a, b))
+            let covered = network.intervals.iter().any(|interval| {
+                pairs().all(|(a, b)| interval.is_partitioned(a, b) == (is_on_side(a) != is_on_side(b)))
+                    && pairs().any(|(a, b)| interval.blocks_traffic(a, b))
             });
-            let named = |inside: bool| {
-                let members = (0..hosts.len()).filter(|host| is_in(*host) == inside).map(|host| hosts[host].as_str());
+            let format_side = |inside: bool| {
+                let members =
+                    (0..hosts.len()).filter(|host| is_on_side(*host) == inside).map(|host| hosts[host].as_str());
                 members.collect::<Vec<_>>().join(" ")
             };
-            self.goal(Goal::Bipartition, format!("{} | {}", named(true), named(false)), covered);
+            self.record_goal(Goal::Bipartition, format!("{} | {}", format_side(true), format_side(false)), covered);
         }
     }
 
-    fn one_way(&mut self, network: &Network, hosts: &[String]) {
+    fn record_one_way_links(&mut self, network: &Network, hosts: &[String]) {
         for (from, name) in hosts.iter().enumerate() {
-            for to in (0..hosts.len()).filter(|to| network.talk(from, *to)) {
-                let covered = network.moments.iter().any(|moment| moment.mutes(from, to));
-                self.goal(Goal::OneWay, format!("{name}→{}", hosts[to]), covered);
+            for to in (0..hosts.len()).filter(|to| network.communicate(from, *to)) {
+                let covered = network.intervals.iter().any(|interval| interval.blocks_one_way(from, to));
+                self.record_goal(Goal::OneWay, format!("{name}→{}", hosts[to]), covered);
             }
         }
     }
 
-    fn crashes(&mut self, plan: &Plan, recording: &Recording, hosts: &[String]) {
+    fn record_crashes(&mut self, plan: &Plan, recording: &Recording, hosts: &[String]) {
         for host in hosts {
             let stops = plan
                 .schedule
                 .iter()
                 .filter(|step| step.fault.stops_processes())
                 .filter(|step| recording.impacts.get(&step.id).is_some_and(|impact| impact.hosts.contains(host)));
-            let mut at = stops.map(|step| Duration::from_millis(recording.begun(step).at_ms));
-            let covered = at.any(|at| write_in_flight(recording, host, at));
-            self.goal(Goal::Crash, host.clone(), covered);
+            let mut stop_times = stops.map(|step| Duration::from_millis(recording.resolve_step(step).at_ms));
+            let covered = stop_times.any(|stop_times| write_in_flight(recording, host, stop_times));
+            self.record_goal(Goal::Crash, host.clone(), covered);
         }
     }
 
-    fn reads(&mut self, plan: &Plan, recording: &Recording) {
-        let ms = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
-        let during = |time: Duration| {
-            plan.schedule.iter().any(|step| (step.at_ms..step.ends_ms().min(plan.length_ms)).contains(&ms(time)))
+    fn record_reads(&mut self, plan: &Plan, recording: &Recording) {
+        let to_ms = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
+        let is_during_fault = |time: Duration| {
+            plan.schedule.iter().any(|step| (step.at_ms..step.ends_ms().min(plan.length_ms)).contains(&to_ms(time)))
         };
         let first_heal_ms = plan.schedule.iter().map(|step| step.ends_ms().min(plan.length_ms)).min();
-        let (mut seen_during, mut seen_after) = (BTreeSet::new(), BTreeSet::new());
-        for event in recording.history.events.iter().filter(|event| event.kind == Kind::Ok && reads(&event.f)) {
+        let (mut read_during_fault, mut read_after_fault) = (BTreeSet::new(), BTreeSet::new());
+        for event in recording.history.events.iter().filter(|event| event.kind == Kind::Ok && is_read(&event.f)) {
             let Some(node) = event.node.as_deref() else { continue };
-            if during(event.time) {
-                seen_during.insert(node);
-            } else if first_heal_ms.is_some_and(|heal_ms| ms(event.time) >= heal_ms) {
-                seen_after.insert(node);
+            if is_during_fault(event.time) {
+                read_during_fault.insert(node);
+            } else if first_heal_ms.is_some_and(|heal_ms| to_ms(event.time) >= heal_ms) {
+                read_after_fault.insert(node);
             }
         }
         for node in plan.nodes.iter().filter(|node| !plan.dead.contains(node)) {
-            self.goal(Goal::ReadDuring, node.clone(), seen_during.contains(node.as_str()));
-            self.goal(Goal::ReadAfter, node.clone(), seen_after.contains(node.as_str()));
+            self.record_goal(Goal::ReadDuring, node.clone(), read_during_fault.contains(node.as_str()));
+            self.record_goal(Goal::ReadAfter, node.clone(), read_after_fault.contains(node.as_str()));
         }
     }
 }
 
 /// Whether an operation of this name shows something: a transaction may.
-fn reads(f: &str) -> bool {
+fn is_read(f: &str) -> bool {
     matches!(f, "read" | "txn")
 }
 
 /// How many random cuts cover `goals` goals of this chance each.
-fn needed(goals: usize, chance: f64) -> f64 {
+fn partitions_needed(goals: usize, probability: f64) -> f64 {
     #[expect(clippy::cast_precision_loss, reason = "there are few goals")]
     let goals = goals as f64;
-    ((goals / MISSED).ln() / -(1.0 - chance).ln()).ceil()
+    ((goals / MISS_PROBABILITY).ln() / -(1.0 - probability).ln()).ceil()
 }
 
 /// Whether `host` worked on a write for a client; all writes are Redis's work.
 fn write_in_flight(recording: &Recording, host: &str, at: Duration) -> bool {
-    let before = recording.history.events.iter().take_while(|event| event.time < at);
-    let mut open = BTreeMap::new();
-    for event in before.filter(|event| matches!(event.process, Actor::Process(_))) {
+    let earlier_events = recording.history.events.iter().take_while(|event| event.time < at);
+    let mut has_pending_write = BTreeMap::new();
+    for event in earlier_events.filter(|event| matches!(event.process, Actor::Process(_))) {
         let Actor::Process(process) = event.process else { continue };
-        let here = host == REDIS || event.node.as_deref() == Some(host);
-        open.insert(process, event.kind == Kind::Invoke && &*event.f != "read" && here);
+        let involves_host = host == REDIS || event.node.as_deref() == Some(host);
+        has_pending_write.insert(process, event.kind == Kind::Invoke && &*event.f != "read" && involves_host);
     }
-    open.values().any(|write| *write)
+    has_pending_write.values().any(|write| *write)
 }
 
 /// The network of a run: who talks to whom, and the times between which cuts changed.
 struct Network {
-    hosts: usize,
-    talk: Vec<bool>,
-    moments: Vec<Moment>,
+    host_count: usize,
+    has_traffic: Vec<bool>,
+    intervals: Vec<Interval>,
 }
 
 /// A cut, the hosts that it aims at, and when it was there, from and to, in milliseconds.
-type Cut<'r> = (&'r Fault, &'r [String], Vec<(u64, u64)>);
+type Partition<'r> = (&'r Fault, &'r [String], Vec<(u64, u64)>);
 
 /// A time in which the cuts did not change.
-struct Moment {
-    hosts: usize,
+struct Interval {
+    host_count: usize,
     blocked: Vec<bool>,
-    sent: Vec<u64>,
+    sent_counts: Vec<u64>,
 }
 
 impl Network {
-    fn of(plan: &Plan, recording: &Recording, hosts: &[String]) -> Network {
-        let cuts: Vec<Cut<'_>> = plan
+    fn from_run(plan: &Plan, recording: &Recording, hosts: &[String]) -> Network {
+        let partitions: Vec<Partition<'_>> = plan
             .schedule
             .iter()
-            .filter(|step| step.fault.cut_kind().is_some())
+            .filter(|step| step.fault.partition_kind().is_some())
             .map(|step| {
-                let struck = recording.impacts.get(&step.id).map_or(&[][..], |impact| &impact.hosts);
-                (&step.fault, struck, step.pulses(plan.length_ms))
+                let targets = recording.impacts.get(&step.id).map_or(&[][..], |impact| &impact.hosts);
+                (&step.fault, targets, step.pulses(plan.length_ms))
             })
             .collect();
-        let changes: BTreeSet<u64> =
-            cuts.iter().flat_map(|(.., pulses)| pulses).flat_map(|(from, to)| [*from, *to]).collect();
-        let changes: Vec<u64> = changes.into_iter().collect();
-        let (talk, sent) = traffic(recording, hosts, &changes);
-        let moments = changes.iter().zip(sent).map(|(at_ms, sent)| {
-            let there = |pulses: &[(u64, u64)]| pulses.iter().any(|(from, to)| (*from..*to).contains(at_ms));
-            let active: Vec<_> = cuts.iter().filter(|(.., pulses)| there(pulses)).collect();
-            let blocks = |from: &str, to: &str| active.iter().any(|(fault, struck, _)| fault.blocks(struck, from, to));
+        let change_times_ms: BTreeSet<u64> =
+            partitions.iter().flat_map(|(.., pulses)| pulses).flat_map(|(from, to)| [*from, *to]).collect();
+        let change_times_ms: Vec<u64> = change_times_ms.into_iter().collect();
+        let (has_traffic, sent_counts) = count_traffic(recording, hosts, &change_times_ms);
+        let intervals = change_times_ms.iter().zip(sent_counts).map(|(at_ms, sent_counts)| {
+            let is_active = |pulses: &[(u64, u64)]| pulses.iter().any(|(from, to)| (*from..*to).contains(at_ms));
+            let active: Vec<_> = partitions.iter().filter(|(.., pulses)| is_active(pulses)).collect();
+            let blocks =
+                |from: &str, to: &str| active.iter().any(|(fault, targets, _)| fault.blocks(targets, from, to));
             let blocked = hosts.iter().flat_map(|from| hosts.iter().map(|to| blocks(from, to)).collect::<Vec<_>>());
-            Moment { hosts: hosts.len(), blocked: blocked.collect(), sent }
+            Interval { host_count: hosts.len(), blocked: blocked.collect(), sent_counts }
         });
-        Network { hosts: hosts.len(), talk, moments: moments.collect() }
+        Network { host_count: hosts.len(), has_traffic, intervals: intervals.collect() }
     }
 
     /// Whether the two ever sent each other anything.
-    fn talk(&self, a: usize, b: usize) -> bool {
-        self.talk[a * self.hosts + b] || self.talk[b * self.hosts + a]
+    fn communicate(&self, a: usize, b: usize) -> bool {
+        self.has_traffic[a * self.host_count + b] || self.has_traffic[b * self.host_count + a]
     }
 }
 
-impl Moment {
-    fn parts(&self, a: usize, b: usize) -> bool {
-        self.blocked[a * self.hosts + b] && self.blocked[b * self.hosts + a]
+impl Interval {
+    fn is_partitioned(&self, a: usize, b: usize) -> bool {
+        self.blocked[a * self.host_count + b] && self.blocked[b * self.host_count + a]
     }
 
     /// Nothing passes, and something wanted to.
-    fn splits(&self, a: usize, b: usize) -> bool {
-        self.parts(a, b) && self.sent[a * self.hosts + b] + self.sent[b * self.hosts + a] > 0
+    fn blocks_traffic(&self, a: usize, b: usize) -> bool {
+        self.is_partitioned(a, b)
+            && self.sent_counts[a * self.host_count + b] + self.sent_counts[b * self.host_count + a] > 0
     }
 
-    fn mutes(&self, from: usize, to: usize) -> bool {
-        let (there, back) = (from * self.hosts + to, to * self.hosts + from);
-        self.blocked[there] && !self.blocked[back] && self.sent[there] > 0
+    fn blocks_one_way(&self, from: usize, to: usize) -> bool {
+        let (forward, reverse) = (from * self.host_count + to, to * self.host_count + from);
+        self.blocked[forward] && !self.blocked[reverse] && self.sent_counts[forward] > 0
     }
 }
 
 /// Who ever sent something to whom, and how much in the time after each change until the next.
-fn traffic(recording: &Recording, hosts: &[String], changes: &[u64]) -> (Vec<bool>, Vec<Vec<u64>>) {
-    let size = hosts.len() * hosts.len();
-    let (mut talk, mut sent) = (vec![false; size], vec![vec![0; size]; changes.len()]);
+fn count_traffic(recording: &Recording, hosts: &[String], change_times_ms: &[u64]) -> (Vec<bool>, Vec<Vec<u64>>) {
+    let link_count = hosts.len() * hosts.len();
+    let (mut has_traffic, mut sent_counts) =
+        (vec![false; link_count], vec![vec![0; link_count]; change_times_ms.len()]);
     let record = &recording.record;
-    let place: Vec<Option<usize>> =
+    let host_indices: Vec<Option<usize>> =
         record.hosts.iter().map(|name| hosts.iter().position(|host| host.as_str() == &**name)).collect();
-    for message in record.messages.iter().filter(|message| message.what.departs()) {
-        let (Some(from), Some(to)) = (place[usize::from(message.from)], place[usize::from(message.to)]) else {
+    for message in record.messages.iter().filter(|message| message.what.is_departure()) {
+        let (Some(from), Some(to)) = (host_indices[usize::from(message.from)], host_indices[usize::from(message.to)])
+        else {
             continue;
         };
         let link = from * hosts.len() + to;
-        talk[link] = true;
-        let passed = changes.partition_point(|change_ms| change_ms * 1_000_000 <= message.time_ns);
-        if let Some(counts) = passed.checked_sub(1).map(|at| &mut sent[at]) {
+        has_traffic[link] = true;
+        let past_changes = change_times_ms.partition_point(|change_ms| change_ms * 1_000_000 <= message.time_ns);
+        if let Some(counts) = past_changes.checked_sub(1).map(|index| &mut sent_counts[index]) {
             counts[link] += 1;
         }
     }
-    (talk, sent)
+    (has_traffic, sent_counts)
 }
 
 #[cfg(test)]
@@ -330,31 +340,31 @@ mod tests {
     use crate::simulate;
 
     /// What a run of `redis` with one fault covers, of three nodes.
-    fn covered(nemesis: &str, fault: Fault) -> Coverage {
+    fn coverage_with_fault(nemesis: &str, fault: Fault) -> Coverage {
         let time_limit = Duration::from_secs(4);
         let config = Config { nemesis: nemesis.into(), nodes: 3, time_limit, ..Config::default() };
-        let mut case = Case::draw(1, &config, &Registry::builtin()).expect("the names are known");
+        let mut case = Case::generate(1, &config, &Registry::builtin()).expect("the names are known");
         case.plan.schedule = vec![Step { id: 0, at_ms: 1000, lasts_ms: 2000, mid_sync: false, fault }];
-        Coverage::of(&case, &simulate::run(&case).expect("the simulated Redis is always available"))
+        Coverage::from_run(&case, &simulate::run(&case).expect("the simulated Redis is always available"))
     }
 
-    fn reached(coverage: &Coverage, goal: Goal) -> Vec<&str> {
+    fn covered_goals(coverage: &Coverage, goal: Goal) -> Vec<&str> {
         coverage.goals[&goal].iter().filter(|(_, covered)| **covered).map(|(name, _)| name.as_str()).collect()
     }
 
     #[test]
-    fn a_cut_covers_the_pairs_hosts_and_sides_that_it_really_parts_and_no_more() {
+    fn partition_covers_only_the_goals_that_it_affects() {
         let hosts = vec![Target::Host("n1".into())];
-        let coverage = covered("partition", Fault::Isolate { kind: CutKind::Drop, hosts });
+        let coverage = coverage_with_fault("partition", Fault::Isolate { kind: CutKind::Drop, hosts });
         assert_eq!(
-            reached(&coverage, Goal::Split),
+            covered_goals(&coverage, Goal::Split),
             ["n1–redis"],
             "the nodes of this system do not communicate with each other"
         );
-        assert_eq!(reached(&coverage, Goal::Isolated), ["n1"]);
-        assert_eq!(reached(&coverage, Goal::Bipartition), ["n1 | n2 n3 redis"]);
+        assert_eq!(covered_goals(&coverage, Goal::Isolated), ["n1"]);
+        assert_eq!(covered_goals(&coverage, Goal::Bipartition), ["n1 | n2 n3 redis"]);
         assert_eq!(coverage.goals[&Goal::Bipartition].len(), 7, "4 hosts have 2^3 - 1 bipartitions");
-        assert_eq!(reached(&coverage, Goal::ReadAfter), ["n1", "n2", "n3"]);
+        assert_eq!(covered_goals(&coverage, Goal::ReadAfter), ["n1", "n2", "n3"]);
         assert!(
             coverage.missing().contains(&"host pairs partitioned: n2–redis".to_owned()),
             "{:?}",
@@ -363,18 +373,21 @@ mod tests {
     }
 
     #[test]
-    fn a_one_way_cut_and_a_crash_cover_what_they_hit() {
+    fn one_way_partition_and_crash_cover_their_targets() {
         let (from, to) = (vec!["n2".to_owned()], vec!["redis".to_owned()]);
-        assert_eq!(reached(&covered("one-way", Fault::OneWay { from, to }), Goal::OneWay), ["n2→redis"]);
+        assert_eq!(
+            covered_goals(&coverage_with_fault("one-way", Fault::OneWay { from, to }), Goal::OneWay),
+            ["n2→redis"]
+        );
         let hosts = vec![Target::Host("redis".into())];
-        let coverage = covered("crash", Fault::Crash { hosts });
-        assert!(reached(&coverage, Goal::Crash).iter().all(|host| *host == "redis"));
+        let coverage = coverage_with_fault("crash", Fault::Crash { hosts });
+        assert!(covered_goals(&coverage, Goal::Crash).iter().all(|host| *host == "redis"));
         assert!(!coverage.goals.contains_key(&Goal::Split), "a crash is not a partition");
     }
 
     #[test]
-    fn random_cuts_need_more_the_rarer_a_goal_is() {
-        assert!((needed(10, 0.5) - 8.0).abs() < 0.5, "ln(10 / 0.05) / ln 2 is 7.6");
-        assert!(needed(15, 1.0 / 15.0) > 80.0);
+    fn rarer_goals_need_more_random_partitions() {
+        assert!((partitions_needed(10, 0.5) - 8.0).abs() < 0.5, "ln(10 / 0.05) / ln 2 is 7.6");
+        assert!(partitions_needed(15, 1.0 / 15.0) > 80.0);
     }
 }

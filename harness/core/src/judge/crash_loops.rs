@@ -8,17 +8,18 @@ use std::time::Duration;
 use super::disturbances::Disturbances;
 use crate::plan::case::Case;
 use crate::recording::{Mistake, Recording};
-use crate::untrusted::shown;
+use crate::untrusted::sanitize;
 
 /// Minimum number of failures in a crash loop.
 const MIN_FAILURES: usize = 3;
 
 /// Returns one finding for each node that is in a crash loop.
 pub(super) fn find(case: &Case, recording: &Recording) -> Vec<Mistake> {
-    let disturbances = Disturbances::of(case, recording);
+    let disturbances = Disturbances::from_run(case, recording);
     let first_fault = case.schedule.iter().map(|step| Duration::from_millis(step.at_ms)).min();
     let crash_loop = |(node, statuses): (&String, &Vec<(Duration, i32)>)| {
-        let may_recover = !case.is_beyond() && !disturbances.may_distrust_storage(node, recording.simulated);
+        let may_recover =
+            !case.has_unclaimed_faults() && !disturbances.may_see_storage_failure(node, recording.simulated);
         let phases = Phases {
             start: Duration::from_millis(case.start_ms),
             first_fault: first_fault.unwrap_or(Duration::MAX),
@@ -27,9 +28,9 @@ pub(super) fn find(case: &Case, recording: &Recording) -> Vec<Mistake> {
         };
         let failures: Vec<Duration> = statuses.iter().filter(|(_, status)| *status != 0).map(|(at, _)| *at).collect();
         let at = phases.loop_detected_at(&failures)?;
-        let exit = recording.exits.iter().filter(|exit| exit.host == *node);
-        let reason = &exit.min_by_key(|exit| Duration::from_millis(exit.at_ms).abs_diff(at))?.reason;
-        let text = format!("is in a crash loop and failed {} times: {}", failures.len(), shown(reason, 300));
+        let node_exits = recording.exits.iter().filter(|node_exits| node_exits.host == *node);
+        let reason = &node_exits.min_by_key(|node_exits| Duration::from_millis(node_exits.at_ms).abs_diff(at))?.reason;
+        let text = format!("is in a crash loop and failed {} times: {}", failures.len(), sanitize(reason, 300));
         Some(Mistake { at, node: node.clone(), kind: "crash-loop", text })
     };
     recording.statuses.iter().filter_map(crash_loop).collect()
@@ -47,12 +48,15 @@ struct Phases {
 impl Phases {
     /// Returns the time of the failure that completes a crash loop. `failures` is sorted.
     fn loop_detected_at(&self, failures: &[Duration]) -> Option<Duration> {
-        let within = |from, to| failures.iter().copied().filter(|at| (from..to).contains(at)).nth(MIN_FAILURES - 1);
+        let loop_between =
+            |from, to| failures.iter().copied().filter(|at| (from..to).contains(at)).nth(MIN_FAILURES - 1);
         let [.., previous, last] = *failures else { return None };
         let never_recovered = self.end.saturating_sub(last) <= last.saturating_sub(previous) * 2;
         // Failures during startup and after faults count only if they continue until the end of the run.
-        let lasting = || within(Duration::ZERO, self.first_fault).or_else(|| within(self.healed?, Duration::MAX));
-        within(self.start, self.first_fault).or_else(|| lasting().filter(|_| never_recovered && last >= self.start))
+        let lasting_loop =
+            || loop_between(Duration::ZERO, self.first_fault).or_else(|| loop_between(self.healed?, Duration::MAX));
+        loop_between(self.start, self.first_fault)
+            .or_else(|| lasting_loop().filter(|_| never_recovered && last >= self.start))
     }
 }
 

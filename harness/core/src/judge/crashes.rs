@@ -9,14 +9,14 @@ use netsplit_checker::Kind;
 
 use super::disturbances::Disturbances;
 use crate::plan::case::Case;
-use crate::recording::mistakes::{CRASHED, describe_crash};
+use crate::recording::node_errors::{CRASHED, describe_crash};
 use crate::recording::{Exit, Mistake, Recording, log};
 
 /// SIGILL, SIGBUS, SIGFPE and SIGSEGV. Not SIGABRT: some servers give up by `abort`.
-const SIGNALS: [i32; 4] = [4, 7, 8, 11];
+const CRASH_SIGNALS: [i32; 4] = [4, 7, 8, 11];
 
 /// What runtimes print of a panic, a failed assertion, or an exception that nobody caught.
-const TRACES: &[&str] = &[
+const CRASH_MARKERS: &[&str] = &[
     "Traceback (most recent call last)",
     "panicked at",
     "has overflowed its stack",
@@ -34,33 +34,34 @@ const TRACES: &[&str] = &[
 ];
 
 /// An older trace is of something that the program has survived.
-const JUST_BEFORE: Duration = Duration::from_millis(100);
+const EXIT_WINDOW: Duration = Duration::from_millis(100);
 
 /// The first crash of each node.
-pub fn of(case: &Case, recording: &Recording) -> Vec<Mistake> {
-    let disturbances = Disturbances::of(case, recording);
+pub fn find(case: &Case, recording: &Recording) -> Vec<Mistake> {
+    let disturbances = Disturbances::from_run(case, recording);
     let mut crashes: Vec<Mistake> = Vec::new();
     for Exit { at_ms, host, .. } in recording.exits.iter().filter(|exit| exit.at_ms >= case.start_ms) {
         let at = Duration::from_millis(*at_ms);
-        let has_answered = |since| {
-            let mut answers = recording.history.events.iter().filter(|event| event.kind == Kind::Ok);
-            answers.any(|event| event.node.as_deref() == Some(host) && (since..=at).contains(&event.time))
+        let has_responded_since = |since| {
+            let mut responses = recording.history.events.iter().filter(|event| event.kind == Kind::Ok);
+            responses.any(|event| event.node.as_deref() == Some(host) && (since..=at).contains(&event.time))
         };
         let was_up = || {
-            if let Some(end) = disturbances.last_end(host, at) {
+            if let Some(end) = disturbances.last_exit_time(host, at) {
                 // An answer of the former process may have been under way.
-                return has_answered(end + JUST_BEFORE);
+                return has_responded_since(end + EXIT_WINDOW);
             }
-            let started_well = !recording.exits.iter().any(|exit| exit.host == *host && exit.at_ms < *at_ms);
-            case.start_ms > 0 && started_well || has_answered(Duration::ZERO)
+            let is_first_exit = !recording.exits.iter().any(|exit| exit.host == *host && exit.at_ms < *at_ms);
+            case.start_ms > 0 && is_first_exit || has_responded_since(Duration::ZERO)
         };
-        let ends = recording.statuses.get(host).into_iter().flatten();
-        let Some(&(_, status)) = ends.min_by_key(|(ended, _)| ended.abs_diff(at)) else { continue };
-        let last = log::lines(&recording.log).filter(|line| line.host == host && line.at.abs_diff(at) <= JUST_BEFORE);
-        if !crashes.iter().any(|known| known.node == *host)
-            && !disturbances.may_distrust_storage(host, at)
+        let exit_statuses = recording.statuses.get(host).into_iter().flatten();
+        let Some(&(_, status)) = exit_statuses.min_by_key(|(exit_time, _)| exit_time.abs_diff(at)) else { continue };
+        let last_lines =
+            log::lines(&recording.log).filter(|line| line.host == host && line.at.abs_diff(at) <= EXIT_WINDOW);
+        if !crashes.iter().any(|crash| crash.node == *host)
+            && !disturbances.may_see_storage_failure(host, at)
             && was_up()
-            && is_crash(status, last.map(|line| line.text))
+            && is_crash(status, last_lines.map(|line| line.text))
         {
             crashes.push(Mistake { at, node: host.clone(), kind: CRASHED, text: describe_crash(status) });
         }
@@ -71,7 +72,8 @@ pub fn of(case: &Case, recording: &Recording) -> Vec<Mistake> {
 fn is_crash<'l>(status: i32, mut last_lines: impl Iterator<Item = &'l str>) -> bool {
     // A shell ends with 128 more than the signal that ended its program.
     let signal = if status < 0 { -status } else { status - 128 };
-    SIGNALS.contains(&signal) || status != 0 && last_lines.any(|line| TRACES.iter().any(|trace| line.contains(trace)))
+    CRASH_SIGNALS.contains(&signal)
+        || status != 0 && last_lines.any(|line| CRASH_MARKERS.iter().any(|marker| line.contains(marker)))
 }
 
 #[cfg(test)]
@@ -79,8 +81,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_end_that_was_meant_is_no_crash() {
-        for (how, line, expected) in [
+    fn deliberate_exit_is_not_a_crash() {
+        for (status, line, expected) in [
             (-11, "", true),
             (139, "", true),
             (2, "panic: index out of range", true),
@@ -91,7 +93,7 @@ mod tests {
             (1, "FATAL: the lease is lost", false),
             (0, "Traceback (most recent call last):", false),
         ] {
-            assert_eq!(is_crash(how, [line].into_iter()), expected, "{how}: {line}");
+            assert_eq!(is_crash(status, [line].into_iter()), expected, "{status}: {line}");
         }
     }
 }

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use netsplit_nemesis::Fault;
-use netsplit_nemesis::fault::DiskTrouble;
+use netsplit_nemesis::fault::DiskFaultKind;
 
 use crate::plan::case::Case;
 use crate::recording::Recording;
@@ -12,8 +12,8 @@ use crate::recording::Recording;
 pub(super) struct Disturbances(Vec<Disturbance>);
 
 struct Disturbance {
-    from: Duration,
-    to: Duration,
+    start: Duration,
+    end: Duration,
     hosts: Vec<String>,
     /// `None` for a program that ended by itself.
     fault: Option<Fault>,
@@ -26,45 +26,51 @@ impl Disturbance {
 }
 
 impl Disturbances {
-    pub(super) fn of(case: &Case, recording: &Recording) -> Disturbances {
+    pub(super) fn from_run(case: &Case, recording: &Recording) -> Disturbances {
         let faults = case.schedule.iter().filter_map(|step| {
             let hosts = recording.impacts.get(&step.id)?.hosts.clone();
-            let step = recording.begun(step);
+            let step = recording.resolve_step(step);
             let [from, to] = [step.at_ms, step.ends_ms().min(case.length_ms)].map(Duration::from_millis);
-            Some(Disturbance { from, to, hosts, fault: Some(step.fault) })
+            Some(Disturbance { start: from, end: to, hosts, fault: Some(step.fault) })
         });
         let exits = recording.exits.iter().filter(|exit| exit.at_ms >= case.start_ms).map(|exit| {
             let at = Duration::from_millis(exit.at_ms);
-            Disturbance { from: at, to: at, hosts: vec![exit.host.clone()], fault: None }
+            Disturbance { start: at, end: at, hosts: vec![exit.host.clone()], fault: None }
         });
         Disturbances(faults.chain(exits).collect())
     }
 
-    fn before(&self, time: Duration) -> impl Iterator<Item = &Disturbance> {
-        self.0.iter().filter(move |one| one.from < time)
+    fn started_before(&self, time: Duration) -> impl Iterator<Item = &Disturbance> {
+        self.0.iter().filter(move |disturbance| disturbance.start < time)
     }
 
     pub(super) fn none_until(&self, time: Duration) -> bool {
-        self.before(time).next().is_none()
+        self.started_before(time).next().is_none()
     }
 
-    /// Whether nothing was wrong when something was `written` and when it was `read`, and no process ended in between.
-    pub(super) fn spare(&self, written: Duration, read: Duration) -> bool {
-        self.before(read).all(|one| one.to < written || written < one.from && one.to < read && !one.ends_processes())
+    /// Whether nothing was wrong when something was `write_time` and when it was `read_time`, and no process ended in
+    /// between.
+    pub(super) fn is_undisturbed(&self, write_time: Duration, read_time: Duration) -> bool {
+        self.started_before(read_time).all(|disturbance| {
+            disturbance.end < write_time
+                || write_time < disturbance.start && disturbance.end < read_time && !disturbance.ends_processes()
+        })
     }
 
     /// When a process of `host` last ended before `time`.
-    pub(super) fn last_end(&self, host: &str, time: Duration) -> Option<Duration> {
-        let ends = self.before(time).filter(|one| one.ends_processes() && one.hosts.iter().any(|it| it == host));
-        ends.map(|one| one.from).max()
+    pub(super) fn last_exit_time(&self, host: &str, time: Duration) -> Option<Duration> {
+        let exits = self.started_before(time).filter(|disturbance| {
+            disturbance.ends_processes() && disturbance.hosts.iter().any(|target| target == host)
+        });
+        exits.map(|disturbance| disturbance.start).max()
     }
 
     /// Whether `host` may have met with failed or damaged storage by `time`: its own, or that of a peer, which then contradicts it.
     #[deny(clippy::wildcard_enum_match_arm)]
-    pub(super) fn may_distrust_storage(&self, host: &str, time: Duration) -> bool {
-        self.0.iter().filter(|one| one.from <= time).any(|one| match &one.fault {
-            Some(Fault::Disk { trouble: DiskTrouble::Slow(_), .. } | Fault::PowerLoss { .. }) => {
-                one.hosts.iter().any(|it| it == host)
+    pub(super) fn may_see_storage_failure(&self, host: &str, time: Duration) -> bool {
+        self.0.iter().filter(|disturbance| disturbance.start <= time).any(|disturbance| match &disturbance.fault {
+            Some(Fault::Disk { trouble: DiskFaultKind::Slow(_), .. } | Fault::PowerLoss { .. }) => {
+                disturbance.hosts.iter().any(|target| target == host)
             }
             Some(Fault::Disk { .. } | Fault::Amnesia { .. } | Fault::FlipBit { .. }) => true,
             None

@@ -35,17 +35,17 @@ impl Effect {
 }
 
 /// What every step of the schedule hit, measured on the record of the network, on the history and in the simulation.
-pub(crate) fn effects(plan: &Plan, recording: &Recording) -> Vec<Effect> {
-    let nothing = FaultImpact::default();
+pub(crate) fn measure_effects(plan: &Plan, recording: &Recording) -> Vec<Effect> {
+    let no_impact = FaultImpact::default();
     plan.schedule
         .iter()
         .map(|step| {
-            let impact = recording.impacts.get(&step.id).unwrap_or(&nothing);
-            let step = &recording.begun(step);
+            let impact = recording.impacts.get(&step.id).unwrap_or(&no_impact);
+            let step = &recording.resolve_step(step);
             let window_ms = (step.at_ms.min(plan.length_ms), step.ends_ms().min(plan.length_ms));
             let pulses = step.pulses(plan.length_ms);
-            let scene = Scene { recording, nodes: &plan.nodes, step, impact, pulses, window_ms };
-            let mut hits = scene.hits();
+            let context = StepContext { recording, nodes: &plan.nodes, step, impact, pulses, window_ms };
+            let mut hits = context.count_hits();
             hits.retain(|_, count| *count > 0);
             Effect { step: step.id, fault: step.fault.describe(&impact.hosts), window_ms, hits }
         })
@@ -53,7 +53,7 @@ pub(crate) fn effects(plan: &Plan, recording: &Recording) -> Vec<Effect> {
 }
 
 /// A step, and all that could show what it hit.
-struct Scene<'r> {
+struct StepContext<'r> {
     recording: &'r Recording,
     nodes: &'r [String],
     step: &'r Step,
@@ -63,112 +63,116 @@ struct Scene<'r> {
     window_ms: (u64, u64),
 }
 
-impl Scene<'_> {
+impl StepContext<'_> {
     #[deny(clippy::wildcard_enum_match_arm)]
-    fn hits(&self) -> BTreeMap<String, u64> {
+    fn count_hits(&self) -> BTreeMap<String, u64> {
         let mut hits: BTreeMap<String, u64> =
-            self.impact.counts.iter().map(|(what, count)| ((*what).to_owned(), *count)).collect();
-        let mut hit = |what: &str, count: u64| *hits.entry(what.to_owned()).or_default() += count;
-        let to_struck = |_: &str, to: &str| self.is_struck(to);
+            self.impact.counts.iter().map(|(label, count)| ((*label).to_owned(), *count)).collect();
+        let mut add_hits = |label: &str, count: u64| *hits.entry(label.to_owned()).or_default() += count;
+        let is_to_target = |_: &str, to: &str| self.is_target(to);
         let fault = &self.step.fault;
         match fault.class() {
             FaultClass::Partition => {
                 let blocked = |from: &str, to: &str| fault.blocks(&self.impact.hosts, from, to);
-                hit("messages blocked", self.sent(|_| true, blocked));
+                add_hits("messages blocked", self.count_sent(|_| true, blocked));
                 // Sockets of turmoil's own are not recorded: what is known of them is whom clients asked.
                 if self.recording.record.messages.is_empty() {
-                    hit("operations during the cut", self.asked(|node| self.is_cut(node)));
+                    add_hits("operations during the cut", self.count_invocations(|node| self.is_partitioned(node)));
                 }
             }
             FaultClass::Kill | FaultClass::PowerOff => {
-                let interrupted = self.open();
-                let refused = self.sent(|message| message.what == MessageEvent::Connect, to_struck);
-                hit("operations interrupted", interrupted);
-                hit("connections refused", refused);
+                let interrupted = self.count_in_flight();
+                let refused = self.count_sent(|message| message.what == MessageEvent::Connect, is_to_target);
+                add_hits("operations interrupted", interrupted);
+                add_hits("connections refused", refused);
                 // Where nobody asked at that time, what a process had in memory is gone all the same.
                 if interrupted + refused == 0 {
-                    hit("processes killed", self.impact.hosts.len() as u64);
+                    add_hits("processes killed", self.impact.hosts.len() as u64);
                 }
             }
             FaultClass::Pause => {
-                hit("operations interrupted", self.open());
-                hit("messages kept waiting", self.sent(|_| true, to_struck));
+                add_hits("operations interrupted", self.count_in_flight());
+                add_hits("messages kept waiting", self.count_sent(|_| true, is_to_target));
             }
             FaultClass::Latency => {
-                let slow = |from: &str, to: &str| self.is_struck(from) || self.is_struck(to);
-                hit("messages delayed", self.sent(|_| true, slow));
+                let involves_target = |from: &str, to: &str| self.is_target(from) || self.is_target(to);
+                add_hits("messages delayed", self.count_sent(|_| true, involves_target));
             }
-            FaultClass::Clock => hit("operations under a wrong clock", self.overlapping()),
+            FaultClass::Clock => add_hits("operations under a wrong clock", self.count_overlapping()),
             // The simulation has counted what these hit.
             FaultClass::Messages | FaultClass::ThreadOrder | FaultClass::Disk => {}
         }
         hits
     }
 
-    fn is_struck(&self, host: &str) -> bool {
-        self.impact.hosts.iter().any(|struck| struck == host)
+    fn is_target(&self, host: &str) -> bool {
+        self.impact.hosts.iter().any(|target| target == host)
     }
 
     /// Whether a cut is between this node and another, or the clients.
-    fn is_cut(&self, node: &str) -> bool {
+    fn is_partitioned(&self, node: &str) -> bool {
         let (fault, hosts) = (&self.step.fault, &self.impact.hosts);
         let mut others = self.nodes.iter().map(String::as_str).chain([CLIENTS]).filter(|other| *other != node);
         others.any(|other| fault.blocks(hosts, node, other) || fault.blocks(hosts, other, node))
     }
 
     /// How many operations clients asked of such nodes while it was there.
-    fn asked(&self, of: impl Fn(&str) -> bool) -> u64 {
+    fn count_invocations(&self, node_filter: impl Fn(&str) -> bool) -> u64 {
         let (from, to) = (Duration::from_millis(self.window_ms.0), Duration::from_millis(self.window_ms.1));
         let events = self.recording.history.events.iter().filter(|event| (from..to).contains(&event.time));
-        let asked = events.filter(|event| matches!(event.process, Actor::Process(_)) && event.kind == Kind::Invoke);
-        asked.filter(|event| event.node.as_ref().is_some_and(|node| of(node))).count() as u64
+        let invocations =
+            events.filter(|event| matches!(event.process, Actor::Process(_)) && event.kind == Kind::Invoke);
+        invocations.filter(|event| event.node.as_ref().is_some_and(|node| node_filter(node))).count() as u64
     }
 
     /// How many messages and connection attempts of a kind went out while the fault was there, between such hosts.
-    fn sent(&self, kind: impl Fn(&Message) -> bool, between: impl Fn(&str, &str) -> bool) -> u64 {
+    fn count_sent(&self, message_filter: impl Fn(&Message) -> bool, link_filter: impl Fn(&str, &str) -> bool) -> u64 {
         let record: &MessageLog = &self.recording.record;
-        let hosts = record.hosts.len();
-        let concerned: Vec<bool> =
-            record.hosts.iter().flat_map(|from| record.hosts.iter().map(|to| between(from, to))).collect();
+        let host_count = record.hosts.len();
+        let link_matches: Vec<bool> =
+            record.hosts.iter().flat_map(|from| record.hosts.iter().map(|to| link_filter(from, to))).collect();
         let mut count = 0;
         for (from_ms, to_ms) in &self.pulses {
-            let first = record.messages.partition_point(|message| message.time_ns < from_ms * 1_000_000);
-            let during = record.messages[first..].iter().take_while(|message| message.time_ns < to_ms * 1_000_000);
-            count += during
-                .filter(|message| message.what.departs() && kind(message))
-                .filter(|message| concerned[usize::from(message.from) * hosts + usize::from(message.to)])
+            let start_index = record.messages.partition_point(|message| message.time_ns < from_ms * 1_000_000);
+            let messages_in_pulse =
+                record.messages[start_index..].iter().take_while(|message| message.time_ns < to_ms * 1_000_000);
+            count += messages_in_pulse
+                .filter(|message| message.what.is_departure() && message_filter(message))
+                .filter(|message| link_matches[usize::from(message.from) * host_count + usize::from(message.to)])
                 .count() as u64;
         }
         count
     }
 
     /// How many operations at the hosts that it hits were under way when it began.
-    fn open(&self) -> u64 {
+    fn count_in_flight(&self) -> u64 {
         let at = Duration::from_millis(self.window_ms.0);
         self.invoked_before(at) - self.completed_before(at)
     }
 
     /// How many operations at the hosts that it hits were under way at any time of it.
-    fn overlapping(&self) -> u64 {
+    fn count_overlapping(&self) -> u64 {
         let (from, to) = (Duration::from_millis(self.window_ms.0), Duration::from_millis(self.window_ms.1));
         self.invoked_before(to) - self.completed_before(from)
     }
 
     fn invoked_before(&self, at: Duration) -> u64 {
-        self.events().take_while(|event| event.time < at).filter(|event| event.kind == Kind::Invoke).count() as u64
+        self.target_events().take_while(|event| event.time < at).filter(|event| event.kind == Kind::Invoke).count()
+            as u64
     }
 
     fn completed_before(&self, at: Duration) -> u64 {
-        self.events().take_while(|event| event.time < at).filter(|event| event.kind != Kind::Invoke).count() as u64
+        self.target_events().take_while(|event| event.time < at).filter(|event| event.kind != Kind::Invoke).count()
+            as u64
     }
 
     /// What clients asked the hosts that it hits; of Redis, every operation asks something.
-    fn events(&self) -> impl Iterator<Item = &Event> {
+    fn target_events(&self) -> impl Iterator<Item = &Event> {
         let history: &History = &self.recording.history;
-        let everywhere = self.is_struck(REDIS);
+        let targets_redis = self.is_target(REDIS);
         history.events.iter().filter(move |event| {
             matches!(event.process, Actor::Process(_))
-                && (everywhere || event.node.as_ref().is_some_and(|node| self.is_struck(node)))
+                && (targets_redis || event.node.as_ref().is_some_and(|node| self.is_target(node)))
         })
     }
 }

@@ -3,21 +3,22 @@
 use netsplit_checker::{History, Outcome, Value};
 
 /// So many writes and reads tell more than chance.
-const ENOUGH: usize = 5;
+const MIN_OPERATIONS: usize = 5;
 
 /// What to look at first, where a whole run shows something that no service does.
 pub fn hint(history: &History) -> Option<&'static str> {
     let operations = history.operations().ok()?;
-    let answered = |f: &str| -> Vec<&Value> {
-        let of_it = operations.iter().filter(|operation| operation.f() == f);
-        of_it
+    let ok_values = |f: &str| -> Vec<&Value> {
+        let matching = operations.iter().filter(|operation| operation.f() == f);
+        matching
             .filter_map(|operation| if let Outcome::Ok(value) = operation.outcome() { Some(value) } else { None })
             .collect()
     };
-    let (writes, reads) = (answered("write").len(), answered("read"));
-    let shows_nothing = |value: &&Value| value.is_nil() || value.as_list().is_some_and(<[Value]>::is_empty);
-    let is_blind = writes >= ENOUGH && reads.len() >= ENOUGH && reads.iter().all(shows_nothing);
-    is_blind.then_some(
+    let (writes, reads) = (ok_values("write").len(), ok_values("read"));
+    let is_empty_result = |value: &&Value| value.is_nil() || value.as_list().is_some_and(<[Value]>::is_empty);
+    let all_reads_empty =
+        writes >= MIN_OPERATIONS && reads.len() >= MIN_OPERATIONS && reads.iter().all(is_empty_result);
+    all_reads_empty.then_some(
         "No read returned a written value. Check that the client requests the right path and parses the \
          response correctly.",
     )
@@ -31,8 +32,8 @@ mod tests {
 
     use super::*;
 
-    /// Writes and reads in turn; the reads answer `shown`.
-    fn history(count: u64, shown: &Value) -> History {
+    /// Writes and reads in turn; the reads answer `read_value`.
+    fn history(count: u64, read_value: &Value) -> History {
         let event = |index: u64, kind, f: &str, value: &Value| Event {
             index,
             time: Duration::from_millis(index),
@@ -45,14 +46,14 @@ mod tests {
             error: None,
         };
         let pair = |n: u64| {
-            let (f, answer) = if n.is_multiple_of(2) { ("write", &Value::Int(1)) } else { ("read", shown) };
-            [event(2 * n, Kind::Invoke, f, &Value::Nil), event(2 * n + 1, Kind::Ok, f, answer)]
+            let (f, response) = if n.is_multiple_of(2) { ("write", &Value::Int(1)) } else { ("read", read_value) };
+            [event(2 * n, Kind::Invoke, f, &Value::Nil), event(2 * n + 1, Kind::Ok, f, response)]
         };
         History { events: (0..count).flat_map(pair).collect() }
     }
 
     #[test]
-    fn a_client_that_never_sees_a_write_is_suspected_and_a_single_loss_is_not() {
+    fn hints_only_when_many_reads_are_all_empty() {
         assert!(hint(&history(20, &Value::Nil)).is_some());
         assert!(hint(&history(4, &Value::Nil)).is_none(), "a few empty reads can be caused by real data loss");
         assert!(hint(&history(20, &Value::Int(1))).is_none());

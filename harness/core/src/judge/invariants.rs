@@ -6,28 +6,28 @@
 use netsplit_checker::{Evidence, Verdict};
 use netsplit_runtime::node::monitor::{Invariant, Observation, Violation};
 
-use crate::judge::Judged;
-use crate::recording::at;
+use crate::judge::CheckerResult;
+use crate::recording::format_timestamp;
 
 /// Why a second vote matters.
-const MAJORITIES_MEET: &str = "A leader needs votes from a majority, and any two majorities share a node. A term therefore has only one \
+const QUORUM_INTERSECTION_NOTE: &str = "A leader needs votes from a majority, and any two majorities share a node. A term therefore has only one \
      leader, provided that each node votes only once.";
 
 /// What a second vote can lead to.
-const TWO_COULD_LEAD: &str = "Two nodes can now lead in the same term and commit different entries at the same index, even if that did \
+const SPLIT_BRAIN_NOTE: &str = "Two nodes can now lead in the same term and commit different entries at the same index, even if that did \
      not happen in this run.";
 
 /// The finding that two nodes contradict each other.
-pub fn broken(contradiction: &Violation) -> Judged {
-    let Violation { invariant, first, second } = contradiction;
+pub fn report_violation(violation: &Violation) -> CheckerResult {
+    let Violation { invariant, first, second } = violation;
     let (checker, anomaly, summary, steps) = match invariant {
         Invariant::Leader(term) => (
             "election-safety",
             "two-leaders-in-one-term",
             format!("{} and {} were both leader in term {term}", first.node, second.node),
             [
-                format!("{} became leader in term {term} at {}.", first.node, at(first.at)),
-                format!("{} became leader in the same term at {}.", second.node, at(second.at)),
+                format!("{} became leader in term {term} at {}.", first.node, format_timestamp(first.at)),
+                format!("{} became leader in the same term at {}.", second.node, format_timestamp(second.at)),
                 "A leader needs votes from a majority, and any two majorities share a node. Either a node voted \
                  twice in this term, or a leader did not have a majority."
                     .to_owned(),
@@ -36,16 +36,20 @@ pub fn broken(contradiction: &Violation) -> Judged {
                     .to_owned(),
             ],
         ),
-        Invariant::Committed(index) => conflicting_commits(*index, first, second),
+        Invariant::Committed(index) => describe_conflicting_commits(*index, first, second),
         Invariant::Vote(voter, term) => (
             "election-safety",
             "two-votes-in-one-term",
             format!("{voter} voted for both {} and {} in term {term}", first.node, second.node),
             [
-                format!("{} learned at {} that it had {voter}'s vote in term {term}.", first.node, at(first.at)),
-                format!("{} learned at {} that it had the same vote.", second.node, at(second.at)),
-                MAJORITIES_MEET.to_owned(),
-                TWO_COULD_LEAD.to_owned(),
+                format!(
+                    "{} learned at {} that it had {voter}'s vote in term {term}.",
+                    first.node,
+                    format_timestamp(first.at)
+                ),
+                format!("{} learned at {} that it had the same vote.", second.node, format_timestamp(second.at)),
+                QUORUM_INTERSECTION_NOTE.to_owned(),
+                SPLIT_BRAIN_NOTE.to_owned(),
             ],
         ),
         Invariant::Majority(majority) => (
@@ -53,19 +57,19 @@ pub fn broken(contradiction: &Violation) -> Judged {
             "leader-without-majority",
             format!("{} became leader in term {} with fewer than {majority} votes", first.node, first.term),
             [
-                format!("{} became leader in term {} at {}.", first.node, first.term, at(first.at)),
+                format!("{} became leader in term {} at {}.", first.node, first.term, format_timestamp(first.at)),
                 format!("At that time, fewer than {majority} nodes (including itself) had voted for it in that term."),
-                MAJORITIES_MEET.to_owned(),
-                TWO_COULD_LEAD.to_owned(),
+                QUORUM_INTERSECTION_NOTE.to_owned(),
+                SPLIT_BRAIN_NOTE.to_owned(),
             ],
         ),
-        Invariant::Incarnation(node, _, life) => (
+        Invariant::Incarnation(node, _, incarnation) => (
             "stable-storage",
             "repeated-life",
-            format!("{node} used incarnation number {life} twice"),
+            format!("{node} used incarnation number {incarnation} twice"),
             [
-                format!("{node} started with incarnation number {life} at {}.", at(first.at)),
-                format!("It restarted with the same number, {life}, at {}.", at(second.at)),
+                format!("{node} started with incarnation number {incarnation} at {}.", format_timestamp(first.at)),
+                format!("It restarted with the same number, {incarnation}, at {}.", format_timestamp(second.at)),
                 "The incarnation number distinguishes new versions, messages and commands from those created \
                  before a restart. Two of them can now have the same ID."
                     .to_owned(),
@@ -82,32 +86,32 @@ pub fn broken(contradiction: &Violation) -> Judged {
                 format!(
                     "{} learned at {} that it had {voter}'s vote in term {}.",
                     first.node,
-                    at(first.at),
+                    format_timestamp(first.at),
                     first.term
                 ),
                 format!(
                     "{voter} restarted at {} and recovered term {} as its latest term{}.",
-                    at(second.at),
+                    format_timestamp(second.at),
                     second.term,
                     if second.term == first.term { ", without that vote" } else { "" }
                 ),
-                MAJORITIES_MEET.to_owned(),
-                TWO_COULD_LEAD.to_owned(),
+                QUORUM_INTERSECTION_NOTE.to_owned(),
+                SPLIT_BRAIN_NOTE.to_owned(),
             ],
         ),
-        Invariant::Removed(node, index) => removed(node, *index, first, second),
-        Invariant::Complete(index) => incomplete(*index, first, second),
-        Invariant::Agreed(what, which) => disagreed(what, which, first, second),
-        Invariant::Kept(node, what, which) => forgotten(node, what, which, first, second),
+        Invariant::Removed(node, index) => describe_removed_entry(node, *index, first, second),
+        Invariant::Complete(index) => describe_incomplete_leader(*index, first, second),
+        Invariant::Agreed(subject, instance) => describe_disagreement(subject, instance, first, second),
+        Invariant::Kept(node, subject, instance) => describe_lost_state(node, subject, instance, first, second),
     };
     let evidence = Evidence { anomaly: anomaly.into(), summary, steps: steps.to_vec(), ..Evidence::default() };
-    Judged { checker: checker.into(), verdict: Verdict::Invalid(vec![evidence]) }
+    CheckerResult { checker: checker.into(), verdict: Verdict::Invalid(vec![evidence]) }
 }
 
 /// A finding: its checker, its anomaly, a summary, and the steps.
-type Told = (&'static str, &'static str, String, [String; 4]);
+type FindingParts = (&'static str, &'static str, String, [String; 4]);
 
-fn removed(node: &str, index: u64, first: &Observation, second: &Observation) -> Told {
+fn describe_removed_entry(node: &str, index: u64, first: &Observation, second: &Observation) -> FindingParts {
     (
         "state-machine-safety",
         "committed-entry-removed",
@@ -116,9 +120,9 @@ fn removed(node: &str, index: u64, first: &Observation, second: &Observation) ->
             format!(
                 "The entry from term {} at index {index} was committed at {}, and {node} had stored it.",
                 first.term,
-                at(first.at)
+                format_timestamp(first.at)
             ),
-            format!("At {}, {node} no longer had the entry.", at(second.at)),
+            format!("At {}, {node} no longer had the entry.", format_timestamp(second.at)),
             "A committed entry is stored on a majority, so every election includes a voter that has the entry. \
              This holds only if no node removes it."
                 .to_owned(),
@@ -127,7 +131,7 @@ fn removed(node: &str, index: u64, first: &Observation, second: &Observation) ->
     )
 }
 
-fn conflicting_commits(index: u64, first: &Observation, second: &Observation) -> Told {
+fn describe_conflicting_commits(index: u64, first: &Observation, second: &Observation) -> FindingParts {
     (
         "state-machine-safety",
         "two-entries-at-one-index",
@@ -137,12 +141,17 @@ fn conflicting_commits(index: u64, first: &Observation, second: &Observation) ->
             format!("{} and {} committed different entries at log index {index}", first.node, second.node)
         },
         [
-            format!("{} committed an entry from term {} at this index at {}.", first.node, first.term, at(first.at)),
+            format!(
+                "{} committed an entry from term {} at this index at {}.",
+                first.node,
+                first.term,
+                format_timestamp(first.at)
+            ),
             format!(
                 "{} committed an entry from term {} at the same index at {}.",
                 second.node,
                 second.term,
-                at(second.at)
+                format_timestamp(second.at)
             ),
             "A committed entry must never change. One of these entries was treated as committed while a \
                  later leader could still replace it."
@@ -152,7 +161,7 @@ fn conflicting_commits(index: u64, first: &Observation, second: &Observation) ->
     )
 }
 
-fn incomplete(index: u64, first: &Observation, second: &Observation) -> Told {
+fn describe_incomplete_leader(index: u64, first: &Observation, second: &Observation) -> FindingParts {
     (
         "leader-completeness",
         "committed-entry-missing",
@@ -162,9 +171,14 @@ fn incomplete(index: u64, first: &Observation, second: &Observation) -> Told {
                 "{} committed the entry from term {} at index {index} at {}.",
                 first.node,
                 first.term,
-                at(first.at)
+                format_timestamp(first.at)
             ),
-            format!("{} became leader in the later term {} at {}.", second.node, second.term, at(second.at)),
+            format!(
+                "{} became leader in the later term {} at {}.",
+                second.node,
+                second.term,
+                format_timestamp(second.at)
+            ),
             "A leader's log overwrites the logs of its followers. A voter must therefore reject a candidate \
              whose log is less up to date than its own."
                 .to_owned(),
@@ -173,33 +187,44 @@ fn incomplete(index: u64, first: &Observation, second: &Observation) -> Told {
     )
 }
 
-fn disagreed(what: &str, which: &str, first: &Observation, second: &Observation) -> Told {
+fn describe_disagreement(subject: &str, instance: &str, first: &Observation, second: &Observation) -> FindingParts {
     (
         "agreement",
         "nodes-disagree",
         format!(
-            "{} reported {} for {what} {which}, but {} reported {}",
+            "{} reported {} for {subject} {instance}, but {} reported {}",
             first.node, first.said, second.node, second.said
         ),
         [
-            format!("{} reported {} for {what} {which} at {}.", first.node, first.said, at(first.at)),
-            format!("{} reported {} at {}.", second.node, second.said, at(second.at)),
+            format!(
+                "{} reported {} for {subject} {instance} at {}.",
+                first.node,
+                first.said,
+                format_timestamp(first.at)
+            ),
+            format!("{} reported {} at {}.", second.node, second.said, format_timestamp(second.at)),
             "All nodes must agree on this value permanently, because each node acts on its own value.".to_owned(),
             "Clients can now see both values, even if that did not happen in this run.".to_owned(),
         ],
     )
 }
 
-fn forgotten(node: &str, what: &str, which: &str, first: &Observation, second: &Observation) -> Told {
-    let what = format!("{what} {which}");
-    let what = what.trim_end();
+fn describe_lost_state(
+    node: &str,
+    subject: &str,
+    instance: &str,
+    first: &Observation,
+    second: &Observation,
+) -> FindingParts {
+    let subject = format!("{subject} {instance}");
+    let subject = subject.trim_end();
     (
         "stable-storage",
         "forgotten-promise",
-        format!("{node} lost its {what} in a restart, although another node relies on it"),
+        format!("{node} lost its {subject} in a restart, although another node relies on it"),
         [
-            format!("By {}, {node} had told another node about its {what}.", at(first.at)),
-            format!("{node} restarted at {}, and this state was missing from its disk.", at(second.at)),
+            format!("By {}, {node} had told another node about its {subject}.", format_timestamp(first.at)),
+            format!("{node} restarted at {}, and this state was missing from its disk.", format_timestamp(second.at)),
             "A node must store such state durably before it tells another node about it.".to_owned(),
             "This is a violation even if no client noticed it in this run.".to_owned(),
         ],

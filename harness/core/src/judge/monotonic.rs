@@ -4,51 +4,53 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use netsplit_checker::{Evidence, Verdict};
 
-use super::Judged;
-use crate::recording::{Reading, at};
+use super::CheckerResult;
+use crate::recording::{Reading, format_timestamp};
 
 /// The checker, as results name it.
 pub const CHECKER: &str = "monotonic-numbers";
 
 /// A number, and the reading that had it.
-type Seen<'r> = (i128, &'r Reading);
+type Sample<'r> = (i128, &'r Reading);
 
 /// The verdict on all numbers; `None` if nobody asked for any.
-pub(super) fn judged(readings: &[Reading]) -> Option<Judged> {
+pub(super) fn check_readings(readings: &[Reading]) -> Option<CheckerResult> {
     let names: BTreeSet<&str> = readings.iter().map(|reading| reading.name.as_str()).collect();
-    let (mut found, mut vacuous) = (Vec::new(), None);
+    let (mut violations, mut vacuous_reason) = (Vec::new(), None);
     for name in &names {
-        let of_it: Vec<&Reading> = readings.iter().filter(|reading| reading.name == *name).collect();
-        let pairs = successive(&of_it);
+        let counter_readings: Vec<&Reading> = readings.iter().filter(|reading| reading.name == *name).collect();
+        let pairs = consecutive_pairs(&counter_readings);
         if pairs.is_empty() {
-            let error = of_it.iter().rev().find_map(|reading| reading.answer.as_ref().err());
+            let error = counter_readings.iter().rev().find_map(|reading| reading.answer.as_ref().err());
             let error = error.map(|error| format!(". The last request failed: {error}")).unwrap_or_default();
-            vacuous.get_or_insert(format!("no process responded twice to the `[monotonic]` request `{name}`{error}"));
+            vacuous_reason
+                .get_or_insert(format!("no process responded twice to the `[monotonic]` request `{name}`{error}"));
         }
-        found.extend(pairs.into_iter().find(|[before, after]| after.0 < before.0).map(went_down));
+        violations.extend(pairs.into_iter().find(|[before, after]| after.0 < before.0).map(decrease_evidence));
     }
-    let verdict = if found.is_empty() { Verdict::Valid { vacuous } } else { Verdict::Invalid(found) };
-    (!names.is_empty()).then(|| Judged { checker: CHECKER.into(), verdict })
+    let verdict =
+        if violations.is_empty() { Verdict::Valid { vacuous: vacuous_reason } } else { Verdict::Invalid(violations) };
+    (!names.is_empty()).then(|| CheckerResult { checker: CHECKER.into(), verdict })
 }
 
 /// Each two numbers that one process has answered, with no other between them.
-fn successive<'r>(readings: &[&'r Reading]) -> Vec<[Seen<'r>; 2]> {
-    let mut last = BTreeMap::new();
+fn consecutive_pairs<'r>(readings: &[&'r Reading]) -> Vec<[Sample<'r>; 2]> {
+    let mut previous_by_process = BTreeMap::new();
     let pair = |&reading: &&'r Reading| {
-        let seen = (*reading.answer.as_ref().ok()?, reading);
-        Some([last.insert((&reading.node, reading.incarnation), seen)?, seen])
+        let sample = (*reading.answer.as_ref().ok()?, reading);
+        Some([previous_by_process.insert((&reading.node, reading.incarnation), sample)?, sample])
     };
     readings.iter().filter_map(pair).collect()
 }
 
-fn went_down([(high, before), (low, after)]: [Seen<'_>; 2]) -> Evidence {
+fn decrease_evidence([(high, before), (low, after)]: [Sample<'_>; 2]) -> Evidence {
     let Reading { name, node, .. } = after;
     Evidence {
         anomaly: "number-went-down".into(),
         summary: format!("`{name}` decreased from {high} to {low} on {node}"),
         steps: vec![
-            format!("{node} reported {high} for `{name}` at {}.", at(before.at)),
-            format!("It reported {low} in response to a later request, at {}.", at(after.at)),
+            format!("{node} reported {high} for `{name}` at {}.", format_timestamp(before.at)),
+            format!("It reported {low} in response to a later request, at {}.", format_timestamp(after.at)),
             format!("{node} did not restart in between."),
         ],
         ..Evidence::default()
@@ -60,7 +62,7 @@ mod tests {
     use std::time::Duration;
 
     use super::*;
-    use crate::judge::{Overall, overall};
+    use crate::judge::{Overall, overall_verdict};
 
     /// Readings are `NAME:NODE:INCARNATION:ANSWER`.
     fn check(readings: &str) -> Option<Overall> {
@@ -69,11 +71,12 @@ mod tests {
             let (incarnation, answer) = (incarnation.parse().unwrap(), answer.parse().map_err(|_| answer.to_owned()));
             Reading { name: name.into(), node: node.into(), incarnation, at: Duration::ZERO, answer }
         };
-        judged(&readings.split_whitespace().map(reading).collect::<Vec<_>>()).map(|judged| overall(&judged.verdict))
+        check_readings(&readings.split_whitespace().map(reading).collect::<Vec<_>>())
+            .map(|judged| overall_verdict(&judged.verdict))
     }
 
     #[test]
-    fn only_one_number_of_one_process_is_compared_with_itself() {
+    fn compares_only_readings_of_the_same_counter_and_process() {
         for (readings, expected) in [
             ("a:n1:1:5 a:n1:1:5 a:n1:1:6", Overall::Valid),
             ("a:n1:1:5 a:n1:1:4", Overall::Invalid),

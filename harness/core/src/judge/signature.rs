@@ -11,7 +11,7 @@ use crate::judge::Results;
 use crate::plan::Plan;
 
 /// The name under which nodes that do not come back are found; no checker's.
-const RECOVERY: &str = "recovery";
+const RECOVERY_CHECKER: &str = "recovery";
 
 /// What a finding is, whatever operations it was seen in.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -34,19 +34,19 @@ impl fmt::Display for Signature {
 impl Signature {
     /// Every signature in the results of a run of `plan`, in the order of the evidence, each once.
     pub fn all(plan: &Plan, results: &Results) -> Vec<Signature> {
-        let of = |checker: &str, anomaly: &str| Signature {
+        let new_signature = |checker: &str, anomaly: &str| Signature {
             system: plan.system.clone(),
             checker: checker.into(),
             anomaly: anomaly.into(),
         };
-        let mut all: Vec<Signature> = Vec::new();
-        let found = results.evidence().map(|(checker, evidence)| of(checker, &evidence.anomaly));
-        for signature in found.chain(results.stuck.iter().map(|_| of(RECOVERY, "stuck"))) {
-            if !all.contains(&signature) {
-                all.push(signature);
+        let mut signatures: Vec<Signature> = Vec::new();
+        let from_evidence = results.evidence().map(|(checker, evidence)| new_signature(checker, &evidence.anomaly));
+        for signature in from_evidence.chain(results.stuck.iter().map(|_| new_signature(RECOVERY_CHECKER, "stuck"))) {
+            if !signatures.contains(&signature) {
+                signatures.push(signature);
             }
         }
-        all
+        signatures
     }
 }
 
@@ -55,7 +55,7 @@ mod tests {
     use netsplit_checker::{Evidence, Verdict};
 
     use super::*;
-    use crate::judge::Judged;
+    use crate::judge::CheckerResult;
     use crate::pipeline::Trial;
     use crate::plan::Config;
     use crate::plan::case::Case;
@@ -63,17 +63,17 @@ mod tests {
     use crate::registry::Registry;
 
     #[test]
-    fn every_anomaly_and_a_stuck_node_have_a_signature_each_once() {
+    fn each_anomaly_and_stuck_node_has_one_signature() {
         let config = Config { nemesis: "none".into(), ..Config::default() };
-        let mut case = Case::draw(1, &config, &Registry::builtin()).expect("the names are known");
+        let mut case = Case::generate(1, &config, &Registry::builtin()).expect("the names are known");
         case.plan.scripts.iter_mut().for_each(Vec::clear);
-        let mut results = Trial::of(case.clone()).expect("the simulated Redis is always available").results;
+        let mut results = Trial::run(case.clone()).expect("the simulated Redis is always available").results;
         assert_eq!(Signature::all(&case, &results), []);
         let evidence = |anomaly: &str| Evidence { anomaly: anomaly.into(), ..Evidence::default() };
-        let found = vec![evidence("lost"), evidence("phantom"), evidence("lost")];
-        results.verdicts = vec![Judged { checker: "set-full".into(), verdict: Verdict::Invalid(found) }];
+        let anomalies = vec![evidence("lost"), evidence("phantom"), evidence("lost")];
+        results.verdicts = vec![CheckerResult { checker: "set-full".into(), verdict: Verdict::Invalid(anomalies) }];
         results.stuck = vec![Stuck { node: "n1".into(), last_answer_ms: None, reason: "timeout".into() }];
-        let shown: Vec<String> = Signature::all(&case, &results).iter().map(ToString::to_string).collect();
-        assert_eq!(shown, ["redis/set-full/lost", "redis/set-full/phantom", "redis/recovery/stuck"]);
+        let signatures: Vec<String> = Signature::all(&case, &results).iter().map(ToString::to_string).collect();
+        assert_eq!(signatures, ["redis/set-full/lost", "redis/set-full/phantom", "redis/recovery/stuck"]);
     }
 }

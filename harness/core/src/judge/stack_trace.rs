@@ -57,20 +57,26 @@ impl StackTrace {
 
     /// Returns the last trace in `output`, which has no blank lines.
     fn find(output: &[&str]) -> Option<StackTrace> {
-        let matches = [python(output), rust(output), go(output), erlang(output), indented_frames(output)];
+        let matches = [
+            find_python_trace(output),
+            find_rust_trace(output),
+            find_go_trace(output),
+            find_erlang_trace(output),
+            find_indented_trace(output),
+        ];
         // The last trace wins. If two runtimes match the same lines, the earlier entry is the more specific match.
-        let found = matches.into_iter().flatten().rev().max_by_key(|found| found.lines.end)?;
-        let mut lines: Vec<String> = output[found.lines.clone()].iter().map(|&line| line.to_owned()).collect();
+        let trace_match = matches.into_iter().flatten().rev().max_by_key(|trace_match| trace_match.lines.end)?;
+        let mut lines: Vec<String> = output[trace_match.lines.clone()].iter().map(|&line| line.to_owned()).collect();
         if lines.len() > MAX_LINES {
             let omitted = MAX_LINES / 2..lines.len() - MAX_LINES / 2 + 1;
             let note = format!("[{} lines omitted]", omitted.len());
             lines.splice(omitted, [note]);
         }
         Some(StackTrace {
-            exception: found.exception.trim().to_owned(),
-            location: found.location.map(|frame| frame.trim().trim_start_matches("at ").to_owned()),
+            exception: trace_match.exception.trim().to_owned(),
+            location: trace_match.location.map(|frame| frame.trim().trim_start_matches("at ").to_owned()),
             lines,
-            lines_to_end: output.len() - found.lines.start,
+            lines_to_end: output.len() - trace_match.lines.start,
         })
     }
 }
@@ -83,73 +89,78 @@ fn starts_with_any(line: &str, prefixes: &[&str]) -> bool {
     prefixes.iter().any(|prefix| line.starts_with(prefix))
 }
 
-/// Returns the index of the first line from `start` on that does not satisfy `belongs`.
-fn end_of(output: &[&str], start: usize, belongs: impl Fn(&str) -> bool) -> usize {
-    start + output.iter().skip(start).take_while(|line| belongs(line)).count()
+/// Returns the index of the first line from `start` on that does not satisfy `is_in_block`.
+fn end_of_block(output: &[&str], start: usize, is_in_block: impl Fn(&str) -> bool) -> usize {
+    start + output.iter().skip(start).take_while(|line| is_in_block(line)).count()
 }
 
 /// Python prints the frames first, with the innermost frame last, and then the exception.
-fn python<'l>(output: &[&'l str]) -> Option<Match<'l>> {
+fn find_python_trace<'l>(output: &[&'l str]) -> Option<Match<'l>> {
     let header_before = |end: usize| output[..end].iter().rposition(|line| line.ends_with(PYTHON_HEADER));
     let mut start = header_before(output.len())?;
-    let last = end_of(output, start + 1, is_indented);
-    let location = output[start..last].iter().rfind(|line| line.trim_start().starts_with("File \"")).copied();
+    let exception_line = end_of_block(output, start + 1, is_indented);
+    let location = output[start..exception_line].iter().rfind(|line| line.trim_start().starts_with("File \"")).copied();
     while let Some(cause) =
         (start > 0 && starts_with_any(output[start - 1], &PYTHON_CHAIN_MARKERS)).then(|| header_before(start)).flatten()
     {
         start = cause;
     }
-    Some(Match { lines: start..last + 1, exception: (*output.get(last)?).to_owned(), location })
+    Some(Match { lines: start..exception_line + 1, exception: (*output.get(exception_line)?).to_owned(), location })
 }
 
 /// Rust prints `panicked at LOCATION:`, the message on the next line, and optionally a backtrace.
-fn rust<'l>(output: &[&'l str]) -> Option<Match<'l>> {
+fn find_rust_trace<'l>(output: &[&'l str]) -> Option<Match<'l>> {
     let start = output.iter().rposition(|line| line.starts_with("thread ") && line.contains(" panicked at "))?;
     let location = output[start].split_once(" panicked at ")?.1.strip_suffix(':');
     // Before Rust 1.73, the message was part of the first line.
     let message = start + usize::from(location.is_some());
-    let end = end_of(output, message + 1, |line| is_indented(line) || line == "stack backtrace:");
+    let end = end_of_block(output, message + 1, |line| is_indented(line) || line == "stack backtrace:");
     Some(Match { lines: start..end, exception: (*output.get(message)?).to_owned(), location })
 }
 
 /// Go prints the message and then each goroutine, starting with the goroutine that panicked. Each frame has two lines.
-fn go<'l>(output: &[&'l str]) -> Option<Match<'l>> {
+fn find_go_trace<'l>(output: &[&'l str]) -> Option<Match<'l>> {
     let is_goroutine = |line: &str| line.starts_with("goroutine ");
     let start = output.iter().rposition(|line| starts_with_any(line, &GO_HEADERS))?;
     let frames = start + output[start..].iter().position(|line| is_goroutine(line))? + 1;
-    let end = end_of(output, frames, |line| !is_goroutine(line));
-    let is_own = |frame: &&[&str]| !starts_with_any(frame[0], &["panic(", "runtime."]);
-    let file = output[frames..end].chunks_exact(2).find(is_own).map(|frame| frame[1]);
+    let end = end_of_block(output, frames, |line| !is_goroutine(line));
+    let is_user_frame = |frame: &&[&str]| !starts_with_any(frame[0], &["panic(", "runtime."]);
+    let file = output[frames..end].chunks_exact(2).find(is_user_frame).map(|frame| frame[1]);
     let location = file.and_then(|file| file.split(" +0x").next());
     Some(Match { lines: start..end, exception: output[start].to_owned(), location })
 }
 
 /// Erlang and Elixir print the reason, followed by indented frames.
-fn erlang<'l>(output: &[&'l str]) -> Option<Match<'l>> {
+fn find_erlang_trace<'l>(output: &[&'l str]) -> Option<Match<'l>> {
     let start = output.iter().rposition(|line| starts_with_any(line, &ERLANG_HEADERS))?;
     // A `gen_server` prints the reason on the line after the header.
     let reason = start + usize::from(output[start].ends_with("=="));
-    let end = end_of(output, reason + 1, is_indented);
+    let end = end_of_block(output, reason + 1, is_indented);
     let exception = output.get(reason)?.trim_start_matches("** ").to_owned();
     let location = output[reason + 1..end].iter().find(|line| line.contains(".ex:") || line.contains(".exs:")).copied();
     let function = output[reason + 1..end].iter().find_map(|line| line.trim_start().strip_prefix("in function "));
     Some(Match { lines: start..end, exception, location: function.or(location) })
 }
 
-/// Java and Node.js print the exception, followed by indented lines that start with `at`.
-fn indented_frames<'l>(output: &[&'l str]) -> Option<Match<'l>> {
+/// Java and Node.js print the exception, followed by indented lines that start with `index`.
+fn find_indented_trace<'l>(output: &[&'l str]) -> Option<Match<'l>> {
     let is_frame = |line: &str| is_indented(line) && line.trim_start().starts_with("at ");
-    let belongs = |line: &str| is_indented(line) || line.starts_with("Caused by: ");
+    let is_in_block = |line: &str| is_indented(line) || line.starts_with("Caused by: ");
     let last_frame = output.iter().rposition(|line| is_frame(line))?;
-    let header = output[..last_frame].iter().rposition(|line| !belongs(line))?;
-    let mut message = (header.saturating_sub(MAX_MESSAGE_LINES)..=header).rev().take_while(|&at| !is_frame(output[at]));
-    let start = message.find(|&at| !is_indented(output[at]) && names_error(output[at])).unwrap_or(header);
+    let header = output[..last_frame].iter().rposition(|line| !is_in_block(line))?;
+    let mut message =
+        (header.saturating_sub(MAX_MESSAGE_LINES)..=header).rev().take_while(|&index| !is_frame(output[index]));
+    let start = message.find(|&index| !is_indented(output[index]) && looks_like_error(output[index])).unwrap_or(header);
     let location = output[start..].iter().find(|line| is_frame(line)).copied();
-    Some(Match { lines: start..end_of(output, last_frame, belongs), exception: output[start].to_owned(), location })
+    Some(Match {
+        lines: start..end_of_block(output, last_frame, is_in_block),
+        exception: output[start].to_owned(),
+        location,
+    })
 }
 
 /// Returns whether a line looks like an error message, in any programming language.
-pub(super) fn names_error(line: &str) -> bool {
+pub(super) fn looks_like_error(line: &str) -> bool {
     let is_frame = is_indented(line) || line.starts_with("panic(");
     !is_frame
         && ["Error", "error:", "Exception", "panic", "fatal", "No such file"].iter().any(|word| line.contains(word))
@@ -164,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn each_runtime_s_trace_is_separated_from_the_output_around_it() {
+    fn extracts_the_trace_of_each_runtime_from_surrounding_output() {
         let python = "Traceback (most recent call last):\n  File \"a.py\", line 1, in f\nKeyError: 1\n\
                       During handling of the above exception, another exception occurred:\n\
                       Traceback (most recent call last):\n  File \"a.py\", line 9, in <module>\n    f()\n  \
@@ -186,18 +197,18 @@ mod tests {
             (elixir, "Last message: :put", "(KeyError) key :a not found", "(app 0.1.0) lib/a.ex:7: A.put/1"),
             (erlang, "exiting", "escript: exception error: bad argument", "a:put/1 (a.erl, line 7)"),
         ] {
-            let found = find(&format!("listening\n{trace}\n{after}")).expect(trace);
-            assert_eq!((&*found.exception, found.location.as_deref()), (exception, Some(location)));
-            assert_eq!(found.lines.join("\n"), trace);
+            let parsed = find(&format!("listening\n{trace}\n{after}")).expect(trace);
+            assert_eq!((&*parsed.exception, parsed.location.as_deref()), (exception, Some(location)));
+            assert_eq!(parsed.lines.join("\n"), trace);
         }
     }
 
     #[test]
     fn a_long_trace_keeps_both_ends() {
         let frames = "  File \"a.py\", line 1, in f\n".repeat(500);
-        let found = find(&format!("{PYTHON_HEADER}\n{frames}RecursionError")).expect("the output has a trace");
-        assert_eq!(found.lines.len(), MAX_LINES);
-        assert_eq!([&found.lines[10], &found.lines[19]], ["[483 lines omitted]", "RecursionError"]);
+        let parsed = find(&format!("{PYTHON_HEADER}\n{frames}RecursionError")).expect("the output has a trace");
+        assert_eq!(parsed.lines.len(), MAX_LINES);
+        assert_eq!([&parsed.lines[10], &parsed.lines[19]], ["[483 lines omitted]", "RecursionError"]);
     }
 
     #[test]
@@ -208,7 +219,7 @@ mod tests {
             assert_eq!(find(output), None, "{output}");
         }
         let log = format!("1.000s n1 INFO {PYTHON_HEADER}\n1.000s n1 INFO KeyError: 1\n");
-        let at = |seconds| StackTrace::before_exit(&log, "n1", Duration::from_secs(seconds));
-        assert!(at(1).is_some() && at(9).is_none());
+        let trace_at = |seconds| StackTrace::before_exit(&log, "n1", Duration::from_secs(seconds));
+        assert!(trace_at(1).is_some() && trace_at(9).is_none());
     }
 }

@@ -11,15 +11,15 @@ use netsplit_nemesis::uneven_disks::UNEVEN_DISKS;
 use netsplit_nemesis::{CLIENTS, Cluster, Step};
 use netsplit_runtime::net::Net;
 use netsplit_runtime::node::REDIS;
-use netsplit_runtime::node::dice::dice;
+use netsplit_runtime::node::dice::labeled_rng;
 use netsplit_runtime::system::{Claim, System};
-use netsplit_workloads::{Client, Planned, Promise, Shape, Workload};
+use netsplit_workloads::{Client, ConsistencyGuarantee, Planned, Shape, Workload};
 
 use crate::cluster::{PROGRAMS_FORMAT, ProgramCluster};
 use crate::deployment::{self, Deployment, Settings};
-use crate::plan::SYNC_TAKES;
+use crate::plan::DEFAULT_SYNC_LATENCY;
 use crate::plan::faults::Faults;
-use crate::plan::limits::{self, MAX_STEPS, MOST_CLIENTS, MOST_LENGTH_MS, MOST_NODES, MOST_OPERATIONS, within};
+use crate::plan::limits::{self, MAX_CLIENTS, MAX_LENGTH_MS, MAX_NODES, MAX_OPERATIONS, MAX_STEPS, check_range};
 use crate::plan::{BadConfig, Config, FORMAT, Plan};
 use crate::recording::error_kinds::ErrorKinds;
 use crate::registry::Registry;
@@ -27,7 +27,7 @@ use crate::registry::Registry;
 /// A plan, and what its names mean. It reads like its plan.
 #[derive(Clone)]
 pub struct Case {
-    /// The plan. Who changes it asks [`Case::with`] for the case of the changed one.
+    /// The plan. Who changes it asks [`Case::with_plan`] for the case of the changed one.
     pub plan: Plan,
     /// The system under test.
     pub system: &'static System,
@@ -52,53 +52,58 @@ impl std::fmt::Debug for Case {
     }
 }
 
-fn milliseconds(duration: Duration) -> u64 {
+fn to_millis(duration: Duration) -> u64 {
     u64::try_from(duration.as_millis()).unwrap_or(u64::MAX)
 }
 
 impl Case {
     /// The case of `seed`.
-    pub fn draw(seed: u64, config: &Config, registry: &Registry) -> Result<Case, BadConfig> {
-        let length_ms = milliseconds(config.time_limit);
-        within("the number of nodes", config.nodes as u64, 1, MOST_NODES)?;
-        within("the number of clients", config.clients as u64, 1, MOST_CLIENTS)?;
-        within("the duration in milliseconds", length_ms, 100, MOST_LENGTH_MS)?;
-        within("the rate", u64::from(config.rate), 1, 100_000)?;
+    pub fn generate(seed: u64, config: &Config, registry: &Registry) -> Result<Case, BadConfig> {
+        let length_ms = to_millis(config.time_limit);
+        check_range("the number of nodes", config.nodes as u64, 1, MAX_NODES)?;
+        check_range("the number of clients", config.clients as u64, 1, MAX_CLIENTS)?;
+        check_range("the duration in milliseconds", length_ms, 100, MAX_LENGTH_MS)?;
+        check_range("the rate", u64::from(config.rate), 1, 100_000)?;
         let operations = u64::from(config.rate) * length_ms / 1000;
-        within("the number of operations", operations, 0, MOST_OPERATIONS)?;
+        check_range("the number of operations", operations, 0, MAX_OPERATIONS)?;
         // A cluster that was built in code or read from a campaign directory has not been validated yet.
         if let Some(reason) = registry.deployment().flaw() {
             return Err(BadConfig::Inconsistent(reason));
         }
         let steps = operations * registry.cluster().map_or(1, ProgramCluster::max_steps_per_operation);
-        within("operations × the maximum transaction length", steps, 0, MAX_STEPS)?;
+        check_range("operations × the maximum transaction length", steps, 0, MAX_STEPS)?;
         let system = registry.system(&config.system)?;
         let workload = registry.workload(&config.workload)?;
         let deployment = registry.deployment();
         let nodes = deployment::node_names(registry.cluster(), config.nodes);
-        let asked = deployment::asked(registry.cluster(), &nodes);
-        let shape =
-            Shape { nodes: asked.clone(), clients: config.clients, length: config.time_limit, rate: config.rate };
+        let target_nodes = deployment::client_facing_nodes(registry.cluster(), &nodes);
+        let shape = Shape {
+            nodes: target_nodes.clone(),
+            clients: config.clients,
+            length: config.time_limit,
+            rate: config.rate,
+        };
         let cluster = cluster(system, &nodes);
         let mut scripts = deployment.scripts(workload, seed, &shape);
         if registry.nemeses_named(&config.nemesis)?.iter().any(|nemesis| nemesis.name == LULL.name) {
-            let lulls = lull::draw(&mut dice(seed, LULL.name), length_ms);
-            let is_asked = |planned: &Planned| !lulls.iter().any(|lull| lull.contains(&planned.at_ms));
+            let lulls = lull::generate_lulls(&mut labeled_rng(seed, LULL.name), length_ms);
+            let is_outside_lulls = |planned: &Planned| !lulls.iter().any(|lull| lull.contains(&planned.at_ms));
             for script in &mut scripts {
-                script.retain(is_asked);
+                script.retain(is_outside_lulls);
             }
         }
         let setup = (workload.setup)(&scripts);
         let timing = deployment.timing(config.rate, config.clients, !setup.is_empty());
-        let start_ms = milliseconds(timing.start);
+        let start_ms = to_millis(timing.start);
         for planned in scripts.iter_mut().flatten() {
             planned.at_ms = planned.at_ms.saturating_add(start_ms);
         }
-        let Faults { swarm, mut schedule, dead, syncs_ms } = Faults::draw(seed, config, system, &cluster, registry)?;
+        let Faults { swarm, mut schedule, dead, syncs_ms } =
+            Faults::generate(seed, config, system, &cluster, registry)?;
         for step in &mut schedule {
             step.at_ms = step.at_ms.saturating_add(start_ms);
         }
-        let mut latencies = config.latency.draw(seed, &cluster);
+        let mut latencies = config.latency.generate(seed, &cluster);
         for link in &mut latencies {
             // The clients are always the second host of their links.
             let fixed_ms = if link.b == CLIENTS { timing.client_link_ms } else { timing.node_link_ms };
@@ -118,32 +123,33 @@ impl Case {
             length_ms: start_ms.saturating_add(length_ms),
             setup,
             start_ms,
-            quiet_ms: milliseconds(timing.quiet),
-            recovery_ms: milliseconds(timing.recovery),
-            deadline_ms: milliseconds(timing.deadline),
+            quiet_ms: to_millis(timing.quiet),
+            recovery_ms: to_millis(timing.recovery),
+            deadline_ms: to_millis(timing.deadline),
             swarm,
             schedule,
-            finale_nodes: asked.into_iter().filter(|node| !dead.contains(node)).collect(),
+            finale_nodes: target_nodes.into_iter().filter(|node| !dead.contains(node)).collect(),
             dead,
             finale: (workload.finale)(&scripts),
             scripts,
             nodes,
         };
-        Case::of(plan, registry)
+        Case::from_plan(plan, registry)
     }
 
     /// The case of a plan from anywhere; an `Err` if it can't be run, or is larger than a run may be.
-    pub fn of(plan: Plan, registry: &Registry) -> Result<Case, BadConfig> {
-        if let Some(reason) = deployment::of(plan.cluster.as_ref()).flaw() {
+    pub fn from_plan(plan: Plan, registry: &Registry) -> Result<Case, BadConfig> {
+        if let Some(reason) = deployment::for_cluster(plan.cluster.as_ref()).flaw() {
             return Err(BadConfig::Inconsistent(reason));
         }
-        let registry = &registry.of_runs(plan.cluster.as_ref());
+        let registry = &registry.with_optional_cluster(plan.cluster.as_ref());
         let system = registry.system(&plan.system)?;
         let workload = registry.workload(&plan.workload)?;
-        registry.served(workload, system)?;
+        registry.check_supported(workload, system)?;
         limits::check(&plan)?;
-        let spared = |step: &Step| deployment::of(plan.cluster.as_ref()).spared(step.fault.family());
-        if let Some(reason) = plan.schedule.iter().find_map(spared) {
+        let unsupported_reason =
+            |step: &Step| deployment::for_cluster(plan.cluster.as_ref()).spared(step.fault.family());
+        if let Some(reason) = plan.schedule.iter().find_map(unsupported_reason) {
             return Err(BadConfig::Inconsistent(reason));
         }
         plan.validate_hosts(&cluster(system, &plan.nodes))?;
@@ -153,7 +159,7 @@ impl Case {
     /// What runs on its nodes.
     #[doc(hidden)]
     pub fn deployment(&self) -> Box<dyn Deployment + '_> {
-        deployment::of(self.plan.cluster.as_ref())
+        deployment::for_cluster(self.plan.cluster.as_ref())
     }
 
     /// Returns the properties of the case's deployment.
@@ -165,13 +171,13 @@ impl Case {
     /// Returns the nodes that receive client requests.
     #[doc(hidden)]
     pub fn asked_nodes(&self) -> Vec<String> {
-        deployment::asked(self.plan.cluster.as_ref(), &self.nodes)
+        deployment::client_facing_nodes(self.plan.cluster.as_ref(), &self.nodes)
     }
 
     /// Returns the command-line arguments that select `system`, which is the case's system or a variant of it.
     #[doc(hidden)]
     pub fn system_flags(&self, system: &str) -> String {
-        deployment::flags(self.plan.cluster.as_ref(), system)
+        deployment::format_system_flags(self.plan.cluster.as_ref(), system)
     }
 
     /// Returns the config of the built-in server `name`, if that server is a variant of the case's server.
@@ -187,13 +193,13 @@ impl Case {
 
     /// The checkers that judge its history, for what was promised.
     #[doc(hidden)]
-    pub fn checkers(&self, promise: Promise, errors: &ErrorKinds) -> Vec<Box<dyn Checker>> {
-        self.deployment().checkers(self.workload, promise, errors)
+    pub fn checkers(&self, guarantee: ConsistencyGuarantee, errors: &ErrorKinds) -> Vec<Box<dyn Checker>> {
+        self.deployment().checkers(self.workload, guarantee, errors)
     }
 
     /// The case of another plan, with names from the same registry.
-    pub fn with(&self, plan: Plan) -> Result<Case, BadConfig> {
-        Case::of(plan, &self.registry)
+    pub fn with_plan(&self, plan: Plan) -> Result<Case, BadConfig> {
+        Case::from_plan(plan, &self.registry)
     }
 
     /// Whether a variant of its system has this name, and can be run.
@@ -205,63 +211,72 @@ impl Case {
     /// The same operations and faults on that variant.
     #[doc(hidden)]
     pub fn on_variant(&self, name: &str) -> Result<Case, BadConfig> {
-        self.with(Plan { system: name.to_owned(), cluster: self.variant_config(name), ..self.plan.clone() })
+        self.with_plan(Plan { system: name.to_owned(), cluster: self.variant_config(name), ..self.plan.clone() })
     }
 
     /// Its fault families: those of the nemeses that it was drawn for, whether they drew a fault or not, and of its
     /// faults and disks.
     pub fn families(&self) -> Vec<&str> {
-        let named = self.registry.nemeses_named(&self.nemesis).unwrap_or_default();
+        let requested = self.registry.nemeses_named(&self.nemesis).unwrap_or_default();
         let swarm = self.swarm.iter().filter_map(|member| self.registry.nemesis(&member.nemesis).ok());
-        let drawn = named.into_iter().chain(swarm).flat_map(|nemesis| nemesis.families.iter().copied());
-        drawn.chain(self.present_families()).collect::<BTreeSet<_>>().into_iter().collect()
+        let requested_families =
+            requested.into_iter().chain(swarm).flat_map(|nemesis| nemesis.families.iter().copied());
+        requested_families.chain(self.present_families()).collect::<BTreeSet<_>>().into_iter().collect()
     }
 
     /// The families of its faults and disks: fewer than it was drawn for, once it is shrunk.
     #[doc(hidden)]
     pub fn present_families(&self) -> Vec<&str> {
-        let dead = (!self.dead.is_empty()).then_some("crash");
-        let slow = if self.syncs_ms.is_empty() { &[][..] } else { UNEVEN_DISKS.families };
+        let crash_family = (!self.dead.is_empty()).then_some("crash");
+        let disk_families = if self.syncs_ms.is_empty() { &[][..] } else { UNEVEN_DISKS.families };
         let scheduled = self.schedule.iter().map(|step| step.fault.family());
-        scheduled.chain(dead).chain(slow.iter().copied()).collect::<BTreeSet<_>>().into_iter().collect()
+        scheduled
+            .chain(crash_family)
+            .chain(disk_families.iter().copied())
+            .collect::<BTreeSet<_>>()
+            .into_iter()
+            .collect()
     }
 
     /// The claim that the run is held to: the one that covers its fault families, else the system's strongest.
-    pub fn promised(&self) -> &'static Claim {
+    pub fn applicable_claim(&self) -> &'static Claim {
         self.system.claim_under(&self.families()).unwrap_or(&self.system.claims[0])
     }
 
     /// Whether the run's faults are beyond what the system says that it tolerates.
-    pub fn is_beyond(&self) -> bool {
+    pub fn has_unclaimed_faults(&self) -> bool {
         self.system.claim_under(&self.families()).is_none()
     }
 
     /// The fault families of the run that the system's claims, taken one by one, do not cover all of.
-    pub fn beyond(&self) -> Vec<&str> {
+    pub fn unclaimed_families(&self) -> Vec<&str> {
         let families = self.families();
-        let lacking = |claim: &Claim| -> Vec<&str> {
+        let uncovered_by = |claim: &Claim| -> Vec<&str> {
             families.iter().copied().filter(|family| !claim.under.contains(family)).collect()
         };
-        self.system.claims.iter().map(lacking).min_by_key(Vec::len).unwrap_or(families.clone())
+        self.system.claims.iter().map(uncovered_by).min_by_key(Vec::len).unwrap_or(families.clone())
     }
 
     /// How long a sync takes on the disk of this host.
-    pub(crate) fn sync_takes(&self, host: &str) -> Duration {
-        self.syncs_ms.get(host).map_or(SYNC_TAKES, |ms| Duration::from_millis(*ms))
+    pub(crate) fn sync_latency(&self, host: &str) -> Duration {
+        self.syncs_ms.get(host).map_or(DEFAULT_SYNC_LATENCY, |ms| Duration::from_millis(*ms))
     }
 
     /// Which disks are slower than the others, in words; `None` if none is.
     #[doc(hidden)]
-    pub fn slow_disks(&self) -> Option<String> {
+    pub fn describe_slow_disks(&self) -> Option<String> {
         let disks: Vec<String> = self.syncs_ms.iter().map(|(node, ms)| format!("{ms} ms on {node}")).collect();
-        let usual_ms = SYNC_TAKES.as_millis();
-        let others =
-            if disks.len() < self.nodes.len() { format!(", {usual_ms} ms on the other nodes") } else { String::new() };
-        (!disks.is_empty()).then(|| format!("fsync takes {}{others}", disks.join(", ")))
+        let default_ms = DEFAULT_SYNC_LATENCY.as_millis();
+        let others_suffix = if disks.len() < self.nodes.len() {
+            format!(", {default_ms} ms on the other nodes")
+        } else {
+            String::new()
+        };
+        (!disks.is_empty()).then(|| format!("fsync takes {}{others_suffix}", disks.join(", ")))
     }
 
     /// Whether every run of it is another one: its programs run in real time.
-    pub fn cannot_repeat(&self) -> bool {
+    pub fn is_nondeterministic(&self) -> bool {
         self.settings().no_replay_reason.is_some()
     }
 

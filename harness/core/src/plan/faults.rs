@@ -4,13 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use netsplit_nemesis::leader::LEADER;
-use netsplit_nemesis::lone_host::cut_from_clients;
+use netsplit_nemesis::lone_host::partition_from_clients;
 use netsplit_nemesis::message_faults::{DUPLICATION, LOSS, REORDERING};
 use netsplit_nemesis::swarm::{self, Member, SWARM};
-use netsplit_nemesis::target::some;
+use netsplit_nemesis::target::sample_hosts;
 use netsplit_nemesis::uneven_disks::{self, BUSY_DISKS, UNEVEN_DISKS};
 use netsplit_nemesis::{Cluster, Nemesis, Phase, Schedule, lengths};
-use netsplit_runtime::node::dice::dice;
+use netsplit_runtime::node::dice::labeled_rng;
 use netsplit_runtime::system::System;
 use rand::seq::IndexedRandom;
 
@@ -32,44 +32,46 @@ pub(crate) struct Faults {
 
 impl Faults {
     /// The faults of `seed`.
-    pub(crate) fn draw(
+    pub(crate) fn generate(
         seed: u64,
         config: &Config,
         system: &System,
         cluster: &Cluster,
         registry: &Registry,
     ) -> Result<Faults, Unknown> {
-        let named = registry.nemeses_named(&config.nemesis)?;
-        let swarms = named.iter().any(|nemesis| nemesis.name == SWARM.name);
-        let swarm = if swarms { draw_swarm(seed, system, config.beyond, registry) } else { Vec::new() };
+        let requested = registry.nemeses_named(&config.nemesis)?;
+        let has_swarm = requested.iter().any(|nemesis| nemesis.name == SWARM.name);
+        let swarm = if has_swarm { generate_swarm(seed, system, config.beyond, registry) } else { Vec::new() };
         let calm_permille = registry.deployment().settings().calm_permille;
-        let usual = |nemesis: &&'static Nemesis| (*nemesis, calm_permille);
+        let with_default_rate = |nemesis: &&'static Nemesis| (*nemesis, calm_permille);
         let member = |member: &Member| {
             let nemesis = registry.nemesis(&member.nemesis).expect("the swarm only has registered nemeses");
             (nemesis, member.calm_permille)
         };
-        let nemeses: Vec<(&Nemesis, u32)> = named.iter().map(usual).chain(swarm.iter().map(member)).collect();
+        let nemeses: Vec<(&Nemesis, u32)> =
+            requested.iter().map(with_default_rate).chain(swarm.iter().map(member)).collect();
         let timeouts = registry.deployment().server().map(Server::timeouts);
-        let schedule = schedule(seed, &nemeses, cluster, config.time_limit, timeouts.as_deref());
-        let dead = if config.core { draw_dead(seed, cluster) } else { Vec::new() };
-        let disks = named.iter().find(|nemesis| [UNEVEN_DISKS.name, BUSY_DISKS.name].contains(&nemesis.name));
-        let draw_syncs = |disks: &&Nemesis| uneven_disks::draw(&mut dice(seed, disks.name), cluster, disks);
-        let syncs_ms = disks.map(draw_syncs).unwrap_or_default();
+        let schedule = generate_schedule(seed, &nemeses, cluster, config.time_limit, timeouts.as_deref());
+        let dead = if config.core { choose_dead_nodes(seed, cluster) } else { Vec::new() };
+        let disks = requested.iter().find(|nemesis| [UNEVEN_DISKS.name, BUSY_DISKS.name].contains(&nemesis.name));
+        let generate_sync_latencies =
+            |disks: &&Nemesis| uneven_disks::generate_sync_times(&mut labeled_rng(seed, disks.name), cluster, disks);
+        let syncs_ms = disks.map(generate_sync_latencies).unwrap_or_default();
         Ok(Faults { swarm, schedule, dead, syncs_ms })
     }
 }
 
 /// Inside what the system tolerates: the families of one of its claims. Beyond it: all families.
-fn draw_swarm(seed: u64, system: &System, beyond: bool, registry: &Registry) -> Vec<Member> {
-    let mut dice = dice(seed, SWARM.name);
-    let allowed: BTreeSet<&str> = if beyond {
+fn generate_swarm(seed: u64, system: &System, include_unclaimed: bool, registry: &Registry) -> Vec<Member> {
+    let mut rng = labeled_rng(seed, SWARM.name);
+    let allowed: BTreeSet<&str> = if include_unclaimed {
         registry.nemeses().iter().flat_map(|nemesis| nemesis.families.iter().copied()).collect()
     } else {
-        let claim = system.claims.choose(&mut dice);
+        let claim = system.claims.choose(&mut rng);
         claim.into_iter().flat_map(|claim| claim.under.iter().copied()).collect()
     };
     let allowed: BTreeSet<&str> = allowed.into_iter().filter(|family| *family != "none").collect();
-    let mut members = swarm::draw(&mut dice, &allowed, &registry.nemeses_of_swarms());
+    let mut members = swarm::generate_mix(&mut rng, &allowed, &registry.swarm_nemeses());
     let is_hidden = |member: &Member| HIDDEN_BY_TCP.iter().any(|hidden| hidden.name == member.nemesis);
     if system.redis.is_some() && !members.is_empty() && members.iter().all(is_hidden) && allowed.contains(LOSS.name) {
         members.push(Member { nemesis: LOSS.name.to_owned(), calm_permille: 1000 });
@@ -81,14 +83,14 @@ fn draw_swarm(seed: u64, system: &System, beyond: bool, registry: &Registry) -> 
 const HIDDEN_BY_TCP: [Nemesis; 2] = [DUPLICATION, REORDERING];
 
 /// All nodes but a random least majority.
-fn draw_dead(seed: u64, cluster: &Cluster) -> Vec<String> {
-    let nodes = cluster.nodes.len();
-    some(&mut dice(seed, "core"), &cluster.nodes, nodes - (nodes / 2 + 1))
+fn choose_dead_nodes(seed: u64, cluster: &Cluster) -> Vec<String> {
+    let node_count = cluster.nodes.len();
+    sample_hosts(&mut labeled_rng(seed, "core"), &cluster.nodes, node_count - (node_count / 2 + 1))
 }
 
 /// Every nemesis draws from its own stream, so that adding one leaves the others' faults as they are. With `timeouts` they last
 /// as long as real servers need.
-pub(crate) fn schedule(
+pub(crate) fn generate_schedule(
     seed: u64,
     nemeses: &[(&Nemesis, u32)],
     cluster: &Cluster,
@@ -99,18 +101,18 @@ pub(crate) fn schedule(
         .iter()
         .flat_map(|(nemesis, calm_permille)| {
             let phase = Phase { length, calm_permille: *calm_permille };
-            let rng = &mut dice(seed, nemesis.name);
+            let rng = &mut labeled_rng(seed, nemesis.name);
             // Of a server that can't be asked who leads, it is the node that last acknowledged a write.
             let leads = cluster.leads || timeouts.is_some() && cluster.nodes.len() > 1 && nemesis.name == LEADER.name;
-            let drawn = (nemesis.schedule)(rng, &Cluster { leads, ..cluster.clone() }, phase);
+            let steps = (nemesis.schedule)(rng, &Cluster { leads, ..cluster.clone() }, phase);
             match timeouts {
-                Some(timeouts) => lengths::varied(rng, nemesis, drawn, timeouts, length),
-                None => drawn,
+                Some(timeouts) => lengths::vary_durations(rng, nemesis, steps, timeouts, length),
+                None => steps,
             }
         })
         .collect();
     if let [host] = cluster.hosts().as_slice() {
-        schedule = cut_from_clients(schedule, host);
+        schedule = partition_from_clients(schedule, host);
     }
     schedule.sort_by_key(|step| step.at_ms);
     for (id, step) in schedule.iter_mut().enumerate() {
@@ -130,45 +132,46 @@ mod tests {
     use crate::simulate;
 
     #[test]
-    fn no_mix_of_a_system_on_redis_is_of_what_tcp_hides_alone() {
+    fn redis_swarm_never_consists_only_of_faults_hidden_by_tcp() {
         let registry = Registry::builtin();
-        let mixes =
-            (0..300).map(|seed| super::draw_swarm(seed, &netsplit_systems::shortener::redis::REDIS, false, &registry));
-        let mut mended = 0;
+        let mixes = (0..300)
+            .map(|seed| super::generate_swarm(seed, &netsplit_systems::shortener::redis::REDIS, false, &registry));
+        let mut loss_added_count = 0;
         for mix in mixes {
             let names: Vec<&str> = mix.iter().map(|member| member.nemesis.as_str()).collect();
-            let hidden = names.iter().filter(|name| ["reordering", "duplication"].contains(name)).count();
-            assert!(hidden == 0 || hidden < names.len(), "{names:?}");
-            mended += u32::from(hidden > 0 && hidden + 1 == names.len() && names.last() == Some(&"loss"));
+            let hidden_count = names.iter().filter(|name| ["reordering", "duplication"].contains(name)).count();
+            assert!(hidden_count == 0 || hidden_count < names.len(), "{names:?}");
+            loss_added_count +=
+                u32::from(hidden_count > 0 && hidden_count + 1 == names.len() && names.last() == Some(&"loss"));
         }
-        assert!(mended > 0, "no seed needed the extra `loss` nemesis");
+        assert!(loss_added_count > 0, "no seed needed the extra `loss` nemesis");
     }
 
     #[test]
-    fn who_writes_to_redis_waits_for_its_disk() {
-        let quickest_ms = |redis_ms: u64| {
+    fn redis_writes_wait_for_fsync() {
+        let min_add_latency_ms = |redis_ms: u64| {
             let config = Config {
                 workload: "set".into(),
                 nemesis: "none".into(),
                 time_limit: Duration::from_secs(2),
                 ..Config::default()
             };
-            let case = Case::draw(1, &config, &Registry::builtin()).expect("the names are known");
+            let case = Case::generate(1, &config, &Registry::builtin()).expect("the names are known");
             let syncs_ms = BTreeMap::from([("redis".to_owned(), redis_ms)]);
-            let case = case.with(Plan { syncs_ms, ..case.plan.clone() }).expect("a slow disk is valid");
+            let case = case.with_plan(Plan { syncs_ms, ..case.plan.clone() }).expect("a slow disk is valid");
             let history = simulate::run(&case).expect("the simulated Redis needs no engine").history;
             let operations = history.operations().expect("every completion has an invocation");
             let adds = operations.iter().filter(|operation| &*operation.invocation.f == "add");
-            let took =
+            let latencies =
                 adds.filter_map(|add| Some(add.completion?.time.saturating_sub(add.invocation.time).as_millis()));
-            took.min().expect("the workload has adds")
+            latencies.min().expect("the workload has adds")
         };
-        let (fast_ms, slow_ms) = (quickest_ms(6), quickest_ms(50));
+        let (fast_ms, slow_ms) = (min_add_latency_ms(6), min_add_latency_ms(50));
         assert!(fast_ms < 50 && slow_ms >= 50, "{fast_ms} and {slow_ms} ms");
     }
 
     #[test]
-    fn a_node_with_a_slower_disk_answers_writes_later_and_no_other_does() {
+    fn slow_disk_delays_writes_only_on_its_own_node() {
         let config = Config {
             system: "crdt".into(),
             workload: "set".into(),
@@ -176,23 +179,27 @@ mod tests {
             time_limit: Duration::from_secs(3),
             ..Config::default()
         };
-        let case = Case::draw(1, &config, &Registry::builtin()).expect("the names are known");
+        let case = Case::generate(1, &config, &Registry::builtin()).expect("the names are known");
         assert!(!case.syncs_ms.is_empty(), "`uneven-disks` slows some disks");
         let syncs_ms = BTreeMap::from([("n2".to_owned(), 60)]);
-        let case = case.with(Plan { syncs_ms, ..case.plan.clone() }).expect("a slow disk is valid");
+        let case = case.with_plan(Plan { syncs_ms, ..case.plan.clone() }).expect("a slow disk is valid");
         let recording = simulate::run(&case).expect("the system needs no engine");
         let operations = recording.history.operations().expect("every completion has an invocation");
-        let mut quickest: BTreeMap<&str, Duration> = BTreeMap::new();
+        let mut min_latencies: BTreeMap<&str, Duration> = BTreeMap::new();
         for operation in operations.iter().filter(|operation| &*operation.invocation.f == "add") {
             let (Some(node), Some(completion)) = (&operation.invocation.node, operation.completion) else { continue };
-            let took = completion.time.saturating_sub(operation.invocation.time);
-            quickest.entry(node).and_modify(|least| *least = took.min(*least)).or_insert(took);
+            let latency = completion.time.saturating_sub(operation.invocation.time);
+            min_latencies.entry(node).and_modify(|min| *min = latency.min(*min)).or_insert(latency);
         }
         for node in &case.nodes {
-            let (took, slow) = (quickest[node.as_str()], case.syncs_ms.get(node).copied());
+            let (latency, sync_ms) = (min_latencies[node.as_str()], case.syncs_ms.get(node).copied());
             // A request takes at most three ticks each way.
-            let usual = Duration::from_millis(slow.unwrap_or(6))..Duration::from_millis(slow.unwrap_or(6) + 40);
-            assert!(usual.contains(&took), "{node}, with an fsync latency of {slow:?} ms, responded after {took:?}");
+            let expected_range =
+                Duration::from_millis(sync_ms.unwrap_or(6))..Duration::from_millis(sync_ms.unwrap_or(6) + 40);
+            assert!(
+                expected_range.contains(&latency),
+                "{node}, with an fsync latency of {sync_ms:?} ms, responded after {latency:?}"
+            );
         }
     }
 }

@@ -5,15 +5,15 @@ use std::str::FromStr;
 use std::time::Duration;
 
 use netsplit_nemesis::Cluster;
-use netsplit_runtime::node::dice::dice;
+use netsplit_runtime::node::dice::labeled_rng;
 use rand::Rng;
 use serde::{Deserialize, Serialize};
 
 use super::Latency;
-use crate::deployment::TICK_MS;
+use crate::deployment::DEFAULT_TICK_MS;
 
 /// Beyond it, no answer comes within the deadline of an operation that asks several nodes.
-const MOST_MS: u64 = 250;
+const MAX_LATENCY_MS: u64 = 250;
 
 /// The least and the most that a link takes one way; what each takes is drawn between them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -27,26 +27,26 @@ pub struct LinkLatency {
 
 impl Default for LinkLatency {
     fn default() -> LinkLatency {
-        LinkLatency { least_ms: TICK_MS, most_ms: 3 * TICK_MS }
+        LinkLatency { least_ms: DEFAULT_TICK_MS, most_ms: 3 * DEFAULT_TICK_MS }
     }
 }
 
 impl LinkLatency {
     /// Whether nobody chose another one.
     #[doc(hidden)]
-    pub fn is_usual(&self) -> bool {
+    pub fn is_default(&self) -> bool {
         *self == LinkLatency::default()
     }
 
     /// The latency of every link between these hosts and the clients.
     #[doc(hidden)]
-    pub fn draw(self, seed: u64, cluster: &Cluster) -> Vec<Latency> {
-        let mut rng = dice(seed, "latencies");
-        let (least, most) = (self.least_ms / TICK_MS, self.most_ms / TICK_MS);
-        let mut drawn = || TICK_MS * rng.random_range(least..=most);
-        let hosts = cluster.everyone();
-        let pairs = hosts.iter().enumerate().flat_map(|(at, a)| hosts[at + 1..].iter().map(move |b| (a, b)));
-        pairs.map(|(a, b)| Latency { a: a.clone(), b: b.clone(), ms: drawn() }).collect()
+    pub fn generate(self, seed: u64, cluster: &Cluster) -> Vec<Latency> {
+        let mut rng = labeled_rng(seed, "latencies");
+        let (min_ticks, max_ticks) = (self.least_ms / DEFAULT_TICK_MS, self.most_ms / DEFAULT_TICK_MS);
+        let mut sample_ms = || DEFAULT_TICK_MS * rng.random_range(min_ticks..=max_ticks);
+        let hosts = cluster.hosts_with_clients();
+        let pairs = hosts.iter().enumerate().flat_map(|(index, a)| hosts[index + 1..].iter().map(move |b| (a, b)));
+        pairs.map(|(a, b)| Latency { a: a.clone(), b: b.clone(), ms: sample_ms() }).collect()
     }
 }
 
@@ -65,16 +65,18 @@ impl FromStr for LinkLatency {
         let time = |text: &str| {
             let time = humantime::parse_duration(text.trim()).map_err(|error| format!("`{text}`: {error}"))?;
             let ms = u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
-            let is_possible = time == Duration::from_millis(ms) && ms.is_multiple_of(TICK_MS);
-            if is_possible && (TICK_MS..=MOST_MS).contains(&ms) {
+            let is_whole_ticks = time == Duration::from_millis(ms) && ms.is_multiple_of(DEFAULT_TICK_MS);
+            if is_whole_ticks && (DEFAULT_TICK_MS..=MAX_LATENCY_MS).contains(&ms) {
                 return Ok(ms);
             }
-            Err(format!("`{text}`: the latency must be from {TICK_MS}ms to {MOST_MS}ms, in steps of {TICK_MS}ms"))
+            Err(format!(
+                "`{text}`: the latency must be from {DEFAULT_TICK_MS}ms to {MAX_LATENCY_MS}ms, in steps of {DEFAULT_TICK_MS}ms"
+            ))
         };
-        let (least, most) = text.split_once("..").unwrap_or((text, text));
-        let latency = LinkLatency { least_ms: time(least)?, most_ms: time(most)? };
+        let (min, max) = text.split_once("..").unwrap_or((text, text));
+        let latency = LinkLatency { least_ms: time(min)?, most_ms: time(max)? };
         if latency.least_ms > latency.most_ms {
-            return Err(format!("the range `{text}` is reversed; write `{most}..{least}`"));
+            return Err(format!("the range `{text}` is reversed; write `{max}..{min}`"));
         }
         Ok(latency)
     }
@@ -85,23 +87,28 @@ mod tests {
     use super::*;
 
     #[test]
-    fn is_written_as_it_is_read_and_refused_where_no_link_is_so() {
+    fn round_trips_and_rejects_invalid_latencies() {
         for text in ["20ms", "5ms..15ms", "100ms..250ms"] {
             assert_eq!(text.parse::<LinkLatency>().unwrap().to_string(), text);
         }
-        assert!("5ms..15ms".parse::<LinkLatency>().unwrap().is_usual());
-        for (text, why) in [("0ms", "steps of 5ms"), ("7ms", "steps of 5ms"), ("1s", "250ms"), ("x", "number")] {
-            assert!(text.parse::<LinkLatency>().is_err_and(|error| error.contains(why)), "{text}");
+        assert!("5ms..15ms".parse::<LinkLatency>().unwrap().is_default());
+        for (text, expected_error) in
+            [("0ms", "steps of 5ms"), ("7ms", "steps of 5ms"), ("1s", "250ms"), ("x", "number")]
+        {
+            assert!(text.parse::<LinkLatency>().is_err_and(|error| error.contains(expected_error)), "{text}");
         }
         assert!("20ms..5ms".parse::<LinkLatency>().is_err_and(|error| error.contains("write `5ms..20ms`")));
     }
 
     #[test]
-    fn every_link_takes_what_was_chosen() {
+    fn every_link_latency_is_within_the_range() {
         let cluster = Cluster { nodes: vec!["n1".into(), "n2".into()], redis: None, leads: false };
         let latency: LinkLatency = "50ms..60ms".parse().unwrap();
-        let drawn = latency.draw(3, &cluster);
-        assert_eq!(drawn.len(), 3, "two nodes and the clients");
-        assert!(drawn.iter().all(|link| (50..=60).contains(&link.ms) && link.ms % TICK_MS == 0), "{drawn:?}");
+        let latencies = latency.generate(3, &cluster);
+        assert_eq!(latencies.len(), 3, "two nodes and the clients");
+        assert!(
+            latencies.iter().all(|link| (50..=60).contains(&link.ms) && link.ms % DEFAULT_TICK_MS == 0),
+            "{latencies:?}"
+        );
     }
 }

@@ -20,19 +20,19 @@ use serde::{Deserialize, Serialize};
 
 use crate::cluster::ProgramCluster;
 use crate::deployment::Settings;
-use crate::registry::{NotServed, Registry, Unknown};
+use crate::registry::{Registry, Unknown, UnsupportedWorkloadError};
 pub use latency::LinkLatency;
 
 /// The format version of plans for simulated systems. Plans for real programs have format 5, or this format in older capsules.
 pub const FORMAT: u32 = 4;
 
 /// The nemesis of a plan whose schedule was not drawn but given: its fault families are those of the faults themselves.
-pub const BY_HAND: &str = "schedule";
+pub const MANUAL_NEMESIS: &str = "schedule";
 
 pub use netsplit_nemesis::CLIENTS;
 
 /// How long a host's disk takes to sync where its plan does not say otherwise.
-pub(crate) const SYNC_TAKES: Duration = Duration::from_millis(6);
+pub(crate) const DEFAULT_SYNC_LATENCY: Duration = Duration::from_millis(6);
 
 /// Which Redis a run uses.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum)]
@@ -92,48 +92,48 @@ impl Default for Config {
 
 impl Config {
     /// The default, but of the first system of `registry` and the first workload that it serves; `None` if there is none.
-    pub fn first_of(registry: &Registry) -> Option<Config> {
+    pub fn for_first_system(registry: &Registry) -> Option<Config> {
         let system = registry.systems().first()?;
         let workload = registry.workload_for(system)?;
-        let nodes = Config::usual_nodes(registry);
+        let nodes = Config::default_nodes(registry);
         Some(Config { system: system.name.into(), workload: workload.name.into(), nodes, ..Config::default() })
     }
 
     /// With the clients and the rate that `seed` has where nobody names them.
     #[doc(hidden)]
     #[must_use]
-    pub fn with_load_of(self, seed: u64, registry: &Registry) -> Config {
-        let usual = Config::default();
-        let usual = (usual.clients, usual.rate);
+    pub fn with_default_load(self, seed: u64, registry: &Registry) -> Config {
+        let defaults = Config::default();
+        let defaults = (defaults.clients, defaults.rate);
         let (clients, rate) =
-            registry.deployment().server().map_or(usual, |server| server.clients_and_rate(seed, usual));
+            registry.deployment().server().map_or(defaults, |server| server.clients_and_rate(seed, defaults));
         Config { clients, rate, ..self }
     }
 
     /// How many nodes there are if nobody says it.
     #[doc(hidden)]
-    pub fn usual_nodes(registry: &Registry) -> usize {
+    pub fn default_nodes(registry: &Registry) -> usize {
         registry.deployment().settings().default_nodes
     }
 
     /// What a command says of it beside its names: a flag for all that is not as usual, each with a space before it.
     #[doc(hidden)]
     pub fn flags(&self, registry: &Registry) -> String {
-        let usual = Config { nodes: Config::usual_nodes(registry), ..Config::default() };
+        let defaults = Config { nodes: Config::default_nodes(registry), ..Config::default() };
         let length = humantime::format_duration(self.time_limit).to_string().replace(' ', "");
-        let varies = registry.deployment().server().is_some();
+        let load_varies = registry.deployment().server().is_some();
         [
-            (self.nodes != usual.nodes, format!(" --nodes {}", self.nodes)),
-            (varies || self.clients != usual.clients, format!(" --clients {}", self.clients)),
-            (self.time_limit != usual.time_limit, format!(" --duration {length}")),
-            (varies || self.rate != usual.rate, format!(" --rate {}", self.rate)),
+            (self.nodes != defaults.nodes, format!(" --nodes {}", self.nodes)),
+            (load_varies || self.clients != defaults.clients, format!(" --clients {}", self.clients)),
+            (self.time_limit != defaults.time_limit, format!(" --duration {length}")),
+            (load_varies || self.rate != defaults.rate, format!(" --rate {}", self.rate)),
             (self.redis == RedisKind::Server, " --redis server".to_owned()),
-            (!self.latency.is_usual(), format!(" --latency {}", self.latency)),
+            (!self.latency.is_default(), format!(" --latency {}", self.latency)),
             (self.core, " --core".to_owned()),
             (self.beyond, " --unclaimed-faults".to_owned()),
         ]
         .into_iter()
-        .filter_map(|(is_given, flag)| is_given.then_some(flag))
+        .filter_map(|(is_needed, flag)| is_needed.then_some(flag))
         .collect()
     }
 }
@@ -216,7 +216,7 @@ pub enum BadConfig {
     Unknown(#[from] Unknown),
     /// A system that can't serve a workload.
     #[error(transparent)]
-    NotServed(#[from] NotServed),
+    NotServed(#[from] UnsupportedWorkloadError),
     /// A size beyond what a run may have.
     #[error("{what} is {value}; it must be from {least} to {most}")]
     Size {
@@ -235,36 +235,38 @@ pub enum BadConfig {
 }
 
 /// How long a client waits before it asks again for a final read.
-pub(crate) const AGAIN_MS: u64 = 100;
+pub(crate) const FINAL_READ_RETRY_MS: u64 = 100;
 
 /// As many answers may a client await in vain after the time for recovery, beside one for each final read.
-const LATE_ANSWERS: u64 = 100;
+const EXTRA_TIMEOUTS: u64 = 100;
 
 impl Plan {
     /// When its run has ended at the latest: once the time for recovery is over each final read is asked once more at most, or twice
     /// the first time that a node is asked, and may get no answer.
     pub(crate) fn latest_end_ms(&self) -> u64 {
-        let reads = self.finale.len() * self.finale_nodes.len() / self.scripts.len().max(1);
-        let late_ms = (LATE_ANSWERS + reads as u64).saturating_mul(self.deadline_ms);
-        let second_ms = (self.finale_nodes.len() as u64).saturating_mul(self.deadline_ms.saturating_add(AGAIN_MS));
-        (self.settled_ms() + self.recovery_ms).saturating_add(late_ms).saturating_add(second_ms)
+        let reads_per_client = self.finale.len() * self.finale_nodes.len() / self.scripts.len().max(1);
+        let timeouts_ms = (EXTRA_TIMEOUTS + reads_per_client as u64).saturating_mul(self.deadline_ms);
+        let retries_ms =
+            (self.finale_nodes.len() as u64).saturating_mul(self.deadline_ms.saturating_add(FINAL_READ_RETRY_MS));
+        (self.settled_ms() + self.recovery_ms).saturating_add(timeouts_ms).saturating_add(retries_ms)
     }
 
     /// Checks that its names are those of hosts of `cluster`, each meant once.
     pub(crate) fn validate_hosts(&self, cluster: &Cluster) -> Result<(), BadConfig> {
         let inconsistent = |text: String| Err(BadConfig::Inconsistent(text));
         let hosts = cluster.hosts();
-        for (at, node) in self.nodes.iter().enumerate() {
-            let plain = node.len() <= 32 && node.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-');
+        for (index, node) in self.nodes.iter().enumerate() {
+            let is_valid_name =
+                node.len() <= 32 && node.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'-');
             if node.is_empty()
-                || !plain
+                || !is_valid_name
                 || [CLIENTS, LEADER, NEXT_LEADER, SENDER, RECEIVER].contains(&node.as_str())
-                || hosts[at + 1..].contains(node)
+                || hosts[index + 1..].contains(node)
             {
                 return inconsistent(format!("`{}` is not a valid node name", node.escape_debug()));
             }
         }
-        let known = |host: &String| host == CLIENTS || hosts.contains(host);
+        let is_known = |host: &String| host == CLIENTS || hosts.contains(host);
         if let Some(node) = self.dead.iter().find(|node| !self.nodes.contains(node) || self.finale_nodes.contains(node))
         {
             return inconsistent(format!(
@@ -274,15 +276,15 @@ impl Plan {
         }
         let mut ids = BTreeSet::new();
         for step in &self.schedule {
-            if let Some(flaw) = step.fault.flaw(cluster) {
-                return inconsistent(format!("fault {} {flaw}", step.id));
+            if let Some(error) = step.fault.validation_error(cluster) {
+                return inconsistent(format!("fault {} {error}", step.id));
             }
             if !ids.insert(step.id) {
                 return inconsistent(format!("two faults have the id {}", step.id));
             }
         }
         for link in &self.latencies {
-            if !known(&link.a) || !known(&link.b) || link.ms > 60_000 {
+            if !is_known(&link.a) || !is_known(&link.b) || link.ms > 60_000 {
                 return inconsistent(format!(
                     "the latency of the link {}–{} is invalid: both hosts must exist, and the limit is 60 s",
                     link.a.escape_debug(),
@@ -296,13 +298,13 @@ impl Plan {
                 host.escape_debug()
             ));
         }
-        let mut last_asked = self.finale_nodes.clone();
-        last_asked.sort_unstable();
-        if last_asked.windows(2).any(|pair| pair[0] == pair[1]) {
+        let mut final_read_nodes = self.finale_nodes.clone();
+        final_read_nodes.sort_unstable();
+        if final_read_nodes.windows(2).any(|pair| pair[0] == pair[1]) {
             return inconsistent("a node is listed twice for the final reads".into());
         }
-        let mut asked = self.scripts.iter().flatten().map(|planned| &planned.node).chain(&self.finale_nodes);
-        match asked.find(|node| !self.nodes.contains(node)) {
+        let mut target_nodes = self.scripts.iter().flatten().map(|planned| &planned.node).chain(&self.finale_nodes);
+        match target_nodes.find(|node| !self.nodes.contains(node)) {
             Some(node) => {
                 inconsistent(format!("an operation is sent to `{}`, which is not a node", node.escape_debug()))
             }

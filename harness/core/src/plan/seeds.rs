@@ -4,30 +4,30 @@ use std::ops::Range;
 
 /// `7`, or `0..50` without its end.
 pub fn parse(text: &str) -> Result<Range<u64>, String> {
-    if let Some(meant) = other_range(text) {
-        return Err(format!("`{text}` is not a valid seed range; write `{meant}` (the end is exclusive)"));
+    if let Some(suggestion) = suggest_range(text) {
+        return Err(format!("`{text}` is not a valid seed range; write `{suggestion}` (the end is exclusive)"));
     }
-    let number = |text: &str| text.parse::<u64>().map_err(|error| format!("`{text}` is not a valid seed: {error}"));
+    let parse_seed = |text: &str| text.parse::<u64>().map_err(|error| format!("`{text}` is not a valid seed: {error}"));
     let range = match text.split_once("..") {
         None => {
-            let seed = number(text)?;
+            let seed = parse_seed(text)?;
             seed..seed.checked_add(1).ok_or("the largest seed is 18446744073709551614")?
         }
-        Some((from, to)) => number(from)?..number(to)?,
+        Some((from, to)) => parse_seed(from)?..parse_seed(to)?,
     };
     if range.is_empty() { Err(format!("the seed range `{text}` is empty (the end is exclusive)")) } else { Ok(range) }
 }
 
 /// What `0-3`, `0..=3` and `0:3` mean, whose ends belong to them.
-fn other_range(text: &str) -> Option<String> {
-    let (from, to) = ["..=", "-", ":"].into_iter().find_map(|between| text.split_once(between))?;
+fn suggest_range(text: &str) -> Option<String> {
+    let (from, to) = ["..=", "-", ":"].into_iter().find_map(|separator| text.split_once(separator))?;
     let (from, to): (u64, u64) = (from.trim().parse().ok()?, to.trim().parse().ok()?);
     Some(format!("{from}..{}", to.checked_add(1)?))
 }
 
-/// The seeds that `NETSPLIT_SEED` and `NETSPLIT_SEEDS` ask for, else `usual`.
-pub fn asked(usual: Range<u64>, seed: Option<String>, count: Option<String>) -> Result<Range<u64>, String> {
-    let range = seed.map_or(Ok(usual), |text| parse(&text).map_err(|error| format!("NETSPLIT_SEED: {error}")))?;
+/// The seeds that `NETSPLIT_SEED` and `NETSPLIT_SEEDS` ask for, else `default`.
+pub fn from_env_values(default: Range<u64>, seed: Option<String>, count: Option<String>) -> Result<Range<u64>, String> {
+    let range = seed.map_or(Ok(default), |text| parse(&text).map_err(|error| format!("NETSPLIT_SEED: {error}")))?;
     let Some(count) = count else { return Ok(range) };
     let count: u64 = count.parse().map_err(|error| format!("NETSPLIT_SEEDS: `{count}` is not a number: {error}"))?;
     let end = range.start.checked_add(count).filter(|end| *end > range.start);
@@ -42,7 +42,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn another_way_to_write_a_range_is_answered_with_ours() {
+    fn suggests_the_supported_range_syntax() {
         for range in ["0-3", "0..=3", "0:3", "0 - 3"] {
             assert!(parse(range).is_err_and(|error| error.contains("write `0..4`")), "{range}");
         }
@@ -51,14 +51,15 @@ mod tests {
     }
 
     #[test]
-    fn the_environment_says_from_which_seed_and_how_many() {
-        let asked =
-            |seed: Option<&str>, count: Option<&str>| asked(0..10, seed.map(str::to_owned), count.map(str::to_owned));
-        assert_eq!(asked(None, None), Ok(0..10));
-        assert_eq!(asked(Some("7"), None), Ok(7..8));
-        assert_eq!(asked(Some("3..9"), None), Ok(3..9));
-        assert_eq!(asked(None, Some("50")), Ok(0..50));
-        assert_eq!(asked(Some("7"), Some("2")), Ok(7..9));
-        assert!(asked(Some("x"), None).is_err() && asked(None, Some("0")).is_err());
+    fn env_vars_select_the_first_seed_and_the_count() {
+        let seeds = |seed: Option<&str>, count: Option<&str>| {
+            from_env_values(0..10, seed.map(str::to_owned), count.map(str::to_owned))
+        };
+        assert_eq!(seeds(None, None), Ok(0..10));
+        assert_eq!(seeds(Some("7"), None), Ok(7..8));
+        assert_eq!(seeds(Some("3..9"), None), Ok(3..9));
+        assert_eq!(seeds(None, Some("50")), Ok(0..50));
+        assert_eq!(seeds(Some("7"), Some("2")), Ok(7..9));
+        assert!(seeds(Some("x"), None).is_err() && seeds(None, Some("0")).is_err());
     }
 }

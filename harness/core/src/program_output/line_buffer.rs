@@ -31,8 +31,8 @@ impl LineBuffer {
     }
 
     fn extend(&mut self, bytes: &[u8]) {
-        let room = self.max_line_bytes - self.partial.len();
-        self.partial.extend_from_slice(&bytes[..bytes.len().min(room)]);
+        let remaining = self.max_line_bytes - self.partial.len();
+        self.partial.extend_from_slice(&bytes[..bytes.len().min(remaining)]);
     }
 }
 

@@ -4,11 +4,13 @@ use netsplit_checker::formats::{self, Format};
 use sha2::{Digest, Sha256};
 
 use super::Recording;
+#[doc(hidden)]
+pub use crate::compat::in_recording_digest::*;
 
 /// SHA-256 over the history, the record of the network, and who was stuck, in hexadecimal.
-pub fn of(recording: &Recording) -> String {
+pub fn compute(recording: &Recording) -> String {
     let mut hash = Sha256::new();
-    hash.update(history(recording));
+    hash.update(canonical_history(recording));
     for host in &recording.record.hosts {
         hash.update(host.as_bytes());
         hash.update([0]);
@@ -31,7 +33,7 @@ pub fn of(recording: &Recording) -> String {
 }
 
 /// The history in its canonical form.
-pub fn history(recording: &Recording) -> Vec<u8> {
+pub fn canonical_history(recording: &Recording) -> Vec<u8> {
     let mut bytes = Vec::new();
     formats::write(Format::Jsonl, &recording.history, &mut bytes).expect("writing to memory does not fail");
     bytes

@@ -13,7 +13,7 @@ use tracing_subscriber::fmt::format::Writer;
 use tracing_subscriber::fmt::time::FormatTime;
 use tracing_subscriber::layer::SubscriberExt;
 
-use crate::untrusted::escaped_for_file;
+use crate::untrusted::escape_for_file;
 
 /// The maximum size of a run's log. Later lines are dropped.
 const MAX_LOG_BYTES: usize = 128 << 20;
@@ -24,19 +24,19 @@ pub(crate) struct Log(Arc<Mutex<Vec<u8>>>);
 
 impl Log {
     /// Adds text of netsplit's own.
-    pub(crate) fn add(&self, text: &str) {
+    pub(crate) fn append(&self, text: &str) {
         self.0.lock().expect("the mutex is not poisoned").extend_from_slice(text.as_bytes());
     }
 
     /// Removes the log and returns it with control characters and CI commands escaped.
     pub(crate) fn take(&self) -> String {
         let bytes = std::mem::take(&mut *self.0.lock().expect("the mutex is not poisoned"));
-        escaped_for_file(&String::from_utf8_lossy(&bytes))
+        escape_for_file(&String::from_utf8_lossy(&bytes))
     }
 }
 
 /// What is worth a line: what systems say of themselves, and warnings of what they are built on.
-pub fn describe() -> Targets {
+pub fn log_filter() -> Targets {
     Targets::new()
         .with_default(Level::WARN)
         .with_target("netsplit", Level::INFO)
@@ -44,39 +44,39 @@ pub fn describe() -> Targets {
 }
 
 /// Runs `body` with everything that is traced on this thread going to `log`.
-pub(crate) fn with<T>(log: &Log, body: impl FnOnce() -> T) -> T {
+pub(crate) fn capture<T>(log: &Log, body: impl FnOnce() -> T) -> T {
     let subscriber = tracing_subscriber::fmt()
-        .with_timer(Simulated)
+        .with_timer(SimulatedTimer)
         .with_ansi(false)
         .with_target(false)
         .with_writer(log.clone())
         .finish()
-        .with(describe());
+        .with(log_filter());
     tracing::subscriber::with_default(subscriber, body)
 }
 
 thread_local! {
     /// The time between two steps, when no host runs that could be asked for it.
-    static BETWEEN_STEPS: Cell<Duration> = const { Cell::new(Duration::ZERO) };
+    static TIME_BETWEEN_STEPS: Cell<Duration> = const { Cell::new(Duration::ZERO) };
     /// The host whose program wrote what is traced, where no task of that host does it.
-    static WRITER: RefCell<Option<Arc<str>>> = const { RefCell::new(None) };
+    static HOST_OVERRIDE: RefCell<Option<Arc<str>>> = const { RefCell::new(None) };
 }
 
 /// What is traced between two steps from now on, such as the faults, is traced at this time.
-pub(crate) fn between_steps(now: Duration) {
-    BETWEEN_STEPS.set(now);
+pub(crate) fn set_time_between_steps(now: Duration) {
+    TIME_BETWEEN_STEPS.set(now);
 }
 
 /// The simulated time, in a step and between two.
 pub(crate) fn now() -> Duration {
-    turmoil::sim_elapsed().unwrap_or_else(|| BETWEEN_STEPS.get())
+    turmoil::sim_elapsed().unwrap_or_else(|| TIME_BETWEEN_STEPS.get())
 }
 
 /// What is traced in `trace` is this host's.
-pub fn of_host(host: &str, trace: impl FnOnce()) {
-    let before = WRITER.replace(Some(host.into()));
+pub fn with_host(host: &str, trace: impl FnOnce()) {
+    let previous_host = HOST_OVERRIDE.replace(Some(host.into()));
     trace();
-    WRITER.set(before);
+    HOST_OVERRIDE.set(previous_host);
 }
 
 /// What a node logged.
@@ -89,7 +89,7 @@ pub struct Line<'l> {
     pub text: &'l str,
 }
 
-/// The lines of a log that nodes wrote, as [`Simulated`] begins them.
+/// The lines of a log that nodes wrote, as [`SimulatedTimer`] begins them.
 pub fn lines(log: &str) -> impl Iterator<Item = Line<'_>> {
     log.lines().filter_map(|line| {
         let (time, rest) = line.trim_start().split_once("s ")?;
@@ -100,12 +100,12 @@ pub fn lines(log: &str) -> impl Iterator<Item = Line<'_>> {
     })
 }
 
-struct Simulated;
+struct SimulatedTimer;
 
-impl FormatTime for Simulated {
+impl FormatTime for SimulatedTimer {
     fn format_time(&self, out: &mut Writer<'_>) -> std::fmt::Result {
         write!(out, "{:>9.3}s", now().as_secs_f64())?;
-        let host = WRITER.with_borrow(Clone::clone).or_else(PauseGate::present_host);
+        let host = HOST_OVERRIDE.with_borrow(Clone::clone).or_else(PauseGate::current_host);
         host.map_or(Ok(()), |host| write!(out, " {host}"))
     }
 }

@@ -3,7 +3,7 @@
 pub mod digest;
 pub mod error_kinds;
 pub mod log;
-pub mod mistakes;
+pub mod node_errors;
 pub mod transcript;
 
 use std::collections::BTreeMap;
@@ -22,7 +22,7 @@ use netsplit_runtime::node::monitor::states::NodeState;
 use serde::{Deserialize, Serialize};
 
 /// Seconds with milliseconds: a point in time, as people read it.
-pub fn at(time: Duration) -> String {
+pub fn format_timestamp(time: Duration) -> String {
     format!("{}.{:03} s", time.as_secs(), time.subsec_millis())
 }
 
@@ -101,15 +101,15 @@ impl Recording {
     /// A step of the plan, with the time at which it really began. Whoever sent a message then, or was to get it, has its name: without
     /// one of the other faults it might be another.
     #[doc(hidden)]
-    pub fn begun(&self, step: &Step) -> Step {
+    pub fn resolve_step(&self, step: &Step) -> Step {
         let Some(impact) = self.impacts.get(&step.id) else { return step.clone() };
         let Some(at_ms) = impact.begun_ms else { return step.clone() };
-        let begun = step.begun(at_ms);
-        if !step.fault.targets().iter().any(Target::is_of_message) {
-            return begun;
+        let started_step = step.started_at(at_ms);
+        if !step.fault.targets().iter().any(Target::is_message_endpoint) {
+            return started_step;
         }
         let hosts = impact.hosts.iter().cloned().map(Target::Host).collect();
-        Step { fault: begun.fault.with_targets(hosts), ..begun }
+        Step { fault: started_step.fault.with_targets(hosts), ..started_step }
     }
 }
 

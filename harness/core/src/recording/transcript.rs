@@ -7,11 +7,11 @@ use netsplit_runtime::net::message_log::MessageEvent;
 use super::{Recording, digest};
 
 /// How many equal lines are shown before a difference.
-const CONTEXT: usize = 3;
+const CONTEXT_LINES: usize = 3;
 
 /// What happened, one event or message a line.
 pub fn transcript(recording: &Recording) -> String {
-    let history = digest::history(recording);
+    let history = digest::canonical_history(recording);
     let history = String::from_utf8_lossy(&history);
     let mut events = recording.history.events.iter().zip(history.lines()).peekable();
     let mut text = String::new();
@@ -19,34 +19,38 @@ pub fn transcript(recording: &Recording) -> String {
         while let Some((event, line)) =
             events.next_if(|(event, _)| event.time.as_nanos() <= u128::from(message.time_ns))
         {
-            put(&mut text, event.time.as_nanos(), line);
+            push_line(&mut text, event.time.as_nanos(), line);
         }
-        let host = |at: u16| recording.record.hosts[usize::from(at)].as_ref();
-        let (from, to, port, size) = (host(message.from), host(message.to), message.port, message.size_bytes);
+        let host_name = |index: u16| recording.record.hosts[usize::from(index)].as_ref();
+        let (from, to, port, size) = (host_name(message.from), host_name(message.to), message.port, message.size_bytes);
         let line = match message.what {
             MessageEvent::Connect => format!("{from} connects to {to}"),
             MessageEvent::Send => format!("{from} sends {size} bytes to {to} (port {port})"),
             MessageEvent::Lose => format!("{size} bytes from {from} to {to} are lost (port {port})"),
             MessageEvent::Deliver => format!("{to} receives {size} bytes from {from} (port {port})"),
         };
-        put(&mut text, u128::from(message.time_ns), &line);
+        push_line(&mut text, u128::from(message.time_ns), &line);
     }
-    events.for_each(|(event, line)| put(&mut text, event.time.as_nanos(), line));
+    events.for_each(|(event, line)| push_line(&mut text, event.time.as_nanos(), line));
     for stuck in &recording.stuck {
-        put(&mut text, recording.simulated.as_nanos(), &format!("{} failed to recover: {}", stuck.node, stuck.reason));
+        push_line(
+            &mut text,
+            recording.simulated.as_nanos(),
+            &format!("{} failed to recover: {}", stuck.node, stuck.reason),
+        );
     }
     if let Some(panicked) = &recording.panicked {
-        put(
+        push_line(
             &mut text,
             recording.simulated.as_nanos(),
             &format!("panic: {:?} at {}", panicked.message, panicked.location),
         );
     }
-    put(&mut text, recording.simulated.as_nanos(), "the run ends");
+    push_line(&mut text, recording.simulated.as_nanos(), "the run ends");
     text
 }
 
-fn put(text: &mut String, time_ns: u128, line: &str) {
+fn push_line(text: &mut String, time_ns: u128, line: &str) {
     let (seconds, micros) = (time_ns / 1_000_000_000, time_ns / 1000 % 1_000_000);
     writeln!(text, "{seconds:>4}.{micros:06} s  {line}").expect("writing to memory does not fail");
 }
@@ -66,19 +70,19 @@ pub struct Difference {
 
 impl Difference {
     /// The first, or `None` if the texts are equal.
-    pub fn first(one: &str, other: &str) -> Option<Difference> {
+    pub fn first(left: &str, right: &str) -> Option<Difference> {
         let lines = |text: &str, from: usize, count: usize| -> Vec<String> {
             text.lines().skip(from).take(count).map(str::to_owned).collect()
         };
-        let (mut ones, mut others) = (one.lines(), other.lines());
+        let (mut left_lines, mut right_lines) = (left.lines(), right.lines());
         let mut line = 0_usize;
         loop {
-            match (ones.next(), others.next()) {
+            match (left_lines.next(), right_lines.next()) {
                 (None, None) => return None,
                 (a, b) if a == b => line += 1,
                 (a, b) => {
-                    let from = line.saturating_sub(CONTEXT);
-                    let before = lines(one, from, line - from);
+                    let from = line.saturating_sub(CONTEXT_LINES);
+                    let before = lines(left, from, line - from);
                     return Some(Difference { line, before, one: a.map(str::to_owned), other: b.map(str::to_owned) });
                 }
             }
@@ -86,13 +90,13 @@ impl Difference {
     }
 
     /// The lines before, then the two that differ, each with its name.
-    pub fn describe(&self, one: &str, other: &str) -> String {
-        let width = one.len().max(other.len());
+    pub fn describe(&self, left_label: &str, right_label: &str) -> String {
+        let width = left_label.len().max(right_label.len());
         let mut text = String::new();
         for line in &self.before {
             write!(text, "\n  {:width$}  {line}", "").expect("writing to memory does not fail");
         }
-        for (name, line) in [(one, &self.one), (other, &self.other)] {
+        for (name, line) in [(left_label, &self.one), (right_label, &self.other)] {
             let line = line.as_deref().unwrap_or("(end of transcript)");
             write!(text, "\n  {name:width$}  {line}").expect("writing to memory does not fail");
         }
@@ -105,12 +109,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_first_difference_is_told_with_what_came_before() {
+    fn reports_the_first_difference_with_context() {
         assert_eq!(Difference::first("a\nb\n", "a\nb\n"), None);
         let difference = Difference::first("a\nb\nc\nd\ne\n", "a\nb\nc\nd\nx\n").expect("they differ");
         assert_eq!((difference.line, difference.before.as_slice()), (4, ["b", "c", "d"].map(String::from).as_slice()));
         assert!(difference.describe("here", "there").ends_with("\n  here   e\n  there  x"));
-        let ended = Difference::first("a\n", "a\nb\n").expect("they differ");
-        assert_eq!((ended.one, ended.other), (None, Some("b".into())));
+        let truncated = Difference::first("a\n", "a\nb\n").expect("they differ");
+        assert_eq!((truncated.one, truncated.other), (None, Some("b".into())));
     }
 }

@@ -3,22 +3,22 @@
 use std::path::Path;
 use std::sync::Mutex;
 
-use super::Kept;
-use super::shifts::{count, names, shifted};
-use crate::again::Caller;
+use super::RegressionStatus;
+use super::variations::{node_permutation, plan_variation, variation_count};
 use crate::capsule::Bug;
 use crate::capsule::Capsule;
 use crate::judge::Overall;
 use crate::judge::signature::Signature;
 use crate::pipeline::Trial;
 use crate::plan::case::Case;
+use crate::rerun_command::Launcher;
 use crate::simulate::redis_kind::NoRedis;
 
 /// A kept plan that was run with its shifts.
 #[derive(Clone, Debug)]
-pub struct Replayed {
+pub struct ReplayResult {
     /// What became of it.
-    pub kept: Kept,
+    pub kept: RegressionStatus,
     /// The run of the plan itself.
     pub own: Trial,
     /// The first shift that shows the bug, and its run; 0 is the plan itself.
@@ -28,95 +28,115 @@ pub struct Replayed {
     /// How many runs there are, the plan's own among them.
     pub runs: u64,
     /// What the run that came the furthest lacks of the state in which the bug appeared.
-    lacks: Vec<String>,
+    unmet_conditions: Vec<String>,
     verdicts: (Overall, Overall),
     commit: Option<String>,
 }
 
-/// Runs a kept capsule's plan and its shifts, `jobs` at a time, until one shows the bug; `alive` is called after every run.
-/// The result is the same for any number of jobs.
-pub fn replayed(capsule: &Capsule, case: &Case, jobs: usize, alive: &(dyn Fn() + Sync)) -> Result<Replayed, NoRedis> {
-    let own = Trial::of(case.clone())?;
-    alive();
+/// Runs a kept capsule's plan and its shifts, `jobs` at a time, until one shows the bug; `heartbeat` is called after
+/// every run. The result is the same for any number of jobs.
+pub fn replay_with_variations(
+    capsule: &Capsule,
+    case: &Case,
+    jobs: usize,
+    heartbeat: &(dyn Fn() + Sync),
+) -> Result<ReplayResult, NoRedis> {
+    let baseline = Trial::run(case.clone())?;
+    heartbeat();
     // Earlier versions kept a plan without saying for what: then all that breaks a promise counts.
     let bug = capsule.bug.clone().unwrap_or_default();
-    let (was, is) = (capsule.verdict, own.results.overall);
-    let is_same = was == is && own.results.digest == capsule.digest;
-    let is_worse = is > was && matches!(is, Overall::Invalid | Overall::Liveness);
-    let (mut shown, mut lacks) = (None, if is_same { Vec::new() } else { bug.lacks(&own) });
+    let (old_verdict, new_verdict) = (capsule.verdict, baseline.results.overall);
+    let is_same = old_verdict == new_verdict && baseline.results.digest == capsule.digest;
+    let is_worse = new_verdict > old_verdict && matches!(new_verdict, Overall::Invalid | Overall::Liveness);
+    let (mut reproduction, mut unmet_conditions) =
+        (None, if is_same { Vec::new() } else { bug.unmet_conditions(&baseline) });
     let mut runs = 1;
-    if bug.is_shown(&own) || is_worse {
-        shown = Some((0, own.clone()));
+    if bug.is_reproduced_by(&baseline) || is_worse {
+        reproduction = Some((0, baseline.clone()));
     } else {
-        let ticks = u64::try_from(own.results.simulated.as_millis()).unwrap_or(u64::MAX) / case.tick_ms;
-        runs = count(ticks.saturating_mul(case.nodes.len() as u64).saturating_add(own.results.messages));
-        for (number, run) in shifts(case, &bug, runs, jobs, alive)? {
+        let ticks = u64::try_from(baseline.results.simulated.as_millis()).unwrap_or(u64::MAX) / case.tick_ms;
+        runs = variation_count(ticks.saturating_mul(case.nodes.len() as u64).saturating_add(baseline.results.messages));
+        for (number, run) in run_variations(case, &bug, runs, jobs, heartbeat)? {
             match run {
-                Run::Shows(trial) => shown = Some((number, *trial)),
-                Run::Lacks(less) if less.len() < lacks.len() => lacks = less,
-                Run::Lacks(_) => {}
+                VariationOutcome::Reproduced(trial) => reproduction = Some((number, *trial)),
+                VariationOutcome::NotReproduced(unmet) if unmet.len() < unmet_conditions.len() => {
+                    unmet_conditions = unmet
+                }
+                VariationOutcome::NotReproduced(_) => {}
             }
         }
     }
-    let kept = match shown {
-        Some(_) => Kept::Broken,
-        None if is_same => Kept::Same,
-        None if lacks.is_empty() => Kept::Differs,
-        None => Kept::Unreached,
+    let kept = match reproduction {
+        Some(_) => RegressionStatus::Broken,
+        None if is_same => RegressionStatus::Same,
+        None if unmet_conditions.is_empty() => RegressionStatus::Differs,
+        None => RegressionStatus::Unreached,
     };
-    let signature = shown.as_ref().and_then(|(_, trial)| {
-        let all = trial.signatures();
-        all.iter().find(|one| Some(*one) == bug.signature.as_ref()).or(all.first()).cloned()
+    let signature = reproduction.as_ref().and_then(|(_, trial)| {
+        let signatures = trial.signatures();
+        signatures.iter().find(|candidate| Some(*candidate) == bug.signature.as_ref()).or(signatures.first()).cloned()
     });
-    Ok(Replayed { kept, own, shown, signature, runs, lacks, verdicts: (was, is), commit: bug.commit })
+    Ok(ReplayResult {
+        kept,
+        own: baseline,
+        shown: reproduction,
+        signature,
+        runs,
+        unmet_conditions,
+        verdicts: (old_verdict, new_verdict),
+        commit: bug.commit,
+    })
 }
 
 /// What a shifted run comes to.
-enum Run {
-    Shows(Box<Trial>),
-    Lacks(Vec<String>),
+enum VariationOutcome {
+    Reproduced(Box<Trial>),
+    NotReproduced(Vec<String>),
 }
 
 /// What the workers share.
-struct Shared {
-    next: u64,
-    is_shown: bool,
-    ended: Vec<(u64, Run)>,
+struct SharedState {
+    next_variation: u64,
+    is_reproduced: bool,
+    outcomes: Vec<(u64, VariationOutcome)>,
     error: Option<NoRedis>,
 }
 
 /// The runs of the shifts from 1 on, in their order, up to the first that shows the bug. They are handed out in order, and none
 /// after the first success: all before it are then under way.
-fn shifts(
+fn run_variations(
     case: &Case,
     bug: &Bug,
     count: u64,
     jobs: usize,
-    alive: &(dyn Fn() + Sync),
-) -> Result<Vec<(u64, Run)>, NoRedis> {
-    let shared = Mutex::new(Shared { next: 1, is_shown: false, ended: Vec::new(), error: None });
+    heartbeat: &(dyn Fn() + Sync),
+) -> Result<Vec<(u64, VariationOutcome)>, NoRedis> {
+    let shared = Mutex::new(SharedState { next_variation: 1, is_reproduced: false, outcomes: Vec::new(), error: None });
     let work = || {
         loop {
             let number = {
                 let mut shared = shared.lock().expect("no worker panics");
-                if shared.is_shown || shared.error.is_some() || shared.next >= count {
+                if shared.is_reproduced || shared.error.is_some() || shared.next_variation >= count {
                     return;
                 }
-                shared.next += 1;
-                shared.next - 1
+                shared.next_variation += 1;
+                shared.next_variation - 1
             };
             // A shift that no plan may have is none.
-            let Ok(case) = case.with(shifted(case, number)) else { continue };
-            let names = names(&case, number);
-            let ended = Trial::of(case);
-            alive();
+            let Ok(case) = case.with_plan(plan_variation(case, number)) else { continue };
+            let node_mapping = node_permutation(&case, number);
+            let outcomes = Trial::run(case);
+            heartbeat();
             let mut shared = shared.lock().expect("no worker panics");
-            match ended {
-                Ok(trial) if bug.is_shown(&trial) => {
-                    shared.is_shown = true;
-                    shared.ended.push((number, Run::Shows(Box::new(trial))));
+            match outcomes {
+                Ok(trial) if bug.is_reproduced_by(&trial) => {
+                    shared.is_reproduced = true;
+                    shared.outcomes.push((number, VariationOutcome::Reproduced(Box::new(trial))));
                 }
-                Ok(trial) => shared.ended.push((number, Run::Lacks(bug.of_others(&names).lacks(&trial)))),
+                Ok(trial) => shared.outcomes.push((
+                    number,
+                    VariationOutcome::NotReproduced(bug.with_renamed_nodes(&node_mapping).unmet_conditions(&trial)),
+                )),
                 Err(error) => shared.error = Some(error),
             }
         }
@@ -126,41 +146,46 @@ fn shifts(
             scope.spawn(work);
         }
     });
-    let Shared { mut ended, error, .. } = shared.into_inner().expect("no worker panics");
+    let SharedState { mut outcomes, error, .. } = shared.into_inner().expect("no worker panics");
     if let Some(error) = error {
         return Err(error);
     }
-    ended.sort_by_key(|(number, _)| *number);
-    let first = ended.iter().position(|(_, run)| matches!(run, Run::Shows(_)));
-    ended.truncate(first.map_or(ended.len(), |first| first + 1));
-    Ok(ended)
+    outcomes.sort_by_key(|(number, _)| *number);
+    let first_reproduction = outcomes.iter().position(|(_, run)| matches!(run, VariationOutcome::Reproduced(_)));
+    outcomes.truncate(first_reproduction.map_or(outcomes.len(), |first_reproduction| first_reproduction + 1));
+    Ok(outcomes)
 }
 
-impl Replayed {
+impl ReplayResult {
     /// What there is to say of the capsule in `file`, and what to do; nothing if it is as it was.
-    pub fn why(&self, file: &Path) -> String {
-        let (file, (was, is)) = (file.display(), self.verdicts);
-        let since = self.commit.as_ref().map(|commit| format!(" (recorded at commit {commit})")).unwrap_or_default();
+    pub fn explain(&self, file: &Path) -> String {
+        let (file, (old_verdict, new_verdict)) = (file.display(), self.verdicts);
+        let commit_note =
+            self.commit.as_ref().map(|commit| format!(" (recorded at commit {commit})")).unwrap_or_default();
         match (&self.shown, self.kept) {
             (Some((number, _)), _) => {
-                let what = self.signature.as_ref().map_or_else(|| is.label().to_owned(), ToString::to_string);
-                let place = if *number == 0 { String::new() } else { format!(" in variation {number}") };
-                let see = Caller::here().command(&format!("replay {file} --shift {number}"));
-                format!("{what} reproduces{place}{since}; to see it, run `{see}`")
+                let bug_name =
+                    self.signature.as_ref().map_or_else(|| new_verdict.label().to_owned(), ToString::to_string);
+                let variation_note = if *number == 0 { String::new() } else { format!(" in variation {number}") };
+                let replay_command = Launcher::current().command(&format!("replay {file} --shift {number}"));
+                format!("{bug_name} reproduces{variation_note}{commit_note}; to see it, run `{replay_command}`")
             }
-            (None, Kept::Unreached) => format!(
-                "none of {} runs reached the conditions that triggered the bug{since}: {}. If this change is intended, \
+            (None, RegressionStatus::Unreached) => format!(
+                "none of {} runs reached the conditions that triggered the bug{commit_note}: {}. If this change is intended, \
                  run `netsplit campaign --renew`. Otherwise, record a new regression test",
                 self.runs,
-                self.lacks.join("; ")
+                self.unmet_conditions.join("; ")
             ),
-            (None, Kept::Differs) => {
-                let verdict = if was == is {
+            (None, RegressionStatus::Differs) => {
+                let verdict = if old_verdict == new_verdict {
                     String::new()
                 } else {
-                    format!(" and the verdict went from {} to {}", was.label(), is.label())
+                    format!(" and the verdict went from {} to {}", old_verdict.label(), new_verdict.label())
                 };
-                format!("the trace has changed{since}{verdict}, but the bug did not reproduce in {} runs", self.runs)
+                format!(
+                    "the trace has changed{commit_note}{verdict}, but the bug did not reproduce in {} runs",
+                    self.runs
+                )
             }
             (None, _) => String::new(),
         }

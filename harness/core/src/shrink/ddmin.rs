@@ -6,35 +6,37 @@ use super::Search;
 use crate::plan::Plan;
 use crate::simulate::redis_kind::NoRedis;
 
-/// Leaves out as many of the plan's `items` as it can; `without` is the plan without some of them. At the end none of
-/// them can be left out alone.
+/// Leaves out as many of the plan's `list_items` as it can; `remove_items` is the plan without some of them. At the end
+/// none of them can be left out alone.
 pub(super) fn ddmin<T: Sync>(
     search: &mut Search<'_>,
-    items: impl Fn(&Plan) -> Vec<T>,
-    without: impl Fn(&Plan, &[T]) -> Plan + Sync,
+    list_items: impl Fn(&Plan) -> Vec<T>,
+    remove_items: impl Fn(&Plan, &[T]) -> Plan + Sync,
 ) -> Result<(), NoRedis> {
-    let mut size = items(search.plan()).len();
-    while size > 0 {
-        let removed = sweep(search, size, &items, &without)?;
+    let mut chunk_size = list_items(search.plan()).len();
+    while chunk_size > 0 {
+        let removed_any = remove_chunks(search, chunk_size, &list_items, &remove_items)?;
         // What one removal makes possible may lie before it: single items are tried until none of them goes.
-        size = if size == 1 && removed { 1 } else { size / 2 };
+        chunk_size = if chunk_size == 1 && removed_any { 1 } else { chunk_size / 2 };
     }
     Ok(())
 }
 
-/// Tries every chunk of `size` items once, from the first to the last; says whether any could be left out.
-fn sweep<T: Sync>(
+/// Tries every chunk of `chunk_size` items once, from the first to the last; says whether any could be left out.
+fn remove_chunks<T: Sync>(
     search: &mut Search<'_>,
-    size: usize,
-    items: &impl Fn(&Plan) -> Vec<T>,
-    without: &(impl Fn(&Plan, &[T]) -> Plan + Sync),
+    chunk_size: usize,
+    list_items: &impl Fn(&Plan) -> Vec<T>,
+    remove_items: &(impl Fn(&Plan, &[T]) -> Plan + Sync),
 ) -> Result<bool, NoRedis> {
-    let (mut from, mut removed) = (0, false);
+    let (mut start, mut removed_any) = (0, false);
     loop {
-        let (plan, all) = (search.plan().clone(), items(search.plan()));
-        let chunks = all.get(from..).unwrap_or_default().chunks(size);
-        let Some(place) = search.advance(chunks.map(|chunk| without(&plan, chunk)))? else { return Ok(removed) };
-        from += place * size;
-        removed = true;
+        let (plan, items) = (search.plan().clone(), list_items(search.plan()));
+        let chunks = items.get(start..).unwrap_or_default().chunks(chunk_size);
+        let Some(chunk_index) = search.try_candidates(chunks.map(|chunk| remove_items(&plan, chunk)))? else {
+            return Ok(removed_any);
+        };
+        start += chunk_index * chunk_size;
+        removed_any = true;
     }
 }

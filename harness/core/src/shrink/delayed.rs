@@ -8,80 +8,93 @@ use netsplit_nemesis::{Fault, Step};
 use netsplit_workloads::{Planned, Script};
 
 use super::guesses::end_ms;
-use super::passes::{cut, earliest, invoked, pinned, places};
+use super::passes::{all_op_positions, earliest_evidence, invoked_op_positions, pin_to_recorded_times, truncate_plan};
 use super::{Search, around};
 use crate::plan::Plan;
 use crate::simulate::redis_kind::NoRedis;
 
 /// How many times are tried.
-const COPIES: u64 = 12;
+const COPY_COUNT: u64 = 12;
 
 /// So many later writes are kept: to overwrite one alone may change no count.
-const LATER: usize = 2;
+const MAX_LATER_WRITES: usize = 2;
 
 /// A witness of so few operations is tried as it is.
-const SMALL_WITNESS: usize = 4;
+const MAX_SMALL_COUNTEREXAMPLE_OPS: usize = 4;
 
 /// Tries the slowest write of the witness's key during which a fault began, with that fault and the last writes that were acknowledged
 /// while it lasted. Half of the fault comes first: a server may drop a request whose client has given up.
-pub(super) fn writes(search: &mut Search<'_>) -> Result<(), NoRedis> {
-    let size = places(search.plan()).len();
-    let tries: Vec<Plan> = [2, 1].into_iter().filter_map(|parts| copies(search, parts)).collect();
-    if search.advance(tries.into_iter().filter(|plan| places(plan).len() < size))?.is_some() {
-        around::operations(search)?;
+pub(super) fn try_delayed_writes(search: &mut Search<'_>) -> Result<(), NoRedis> {
+    let op_count = all_op_positions(search.plan()).len();
+    let candidates: Vec<Plan> =
+        [2, 1].into_iter().filter_map(|duration_divisor| plan_with_copies(search, duration_divisor)).collect();
+    if search.try_candidates(candidates.into_iter().filter(|plan| all_op_positions(plan).len() < op_count))?.is_some() {
+        around::try_nearest_operations(search)?;
     }
     Ok(())
 }
 
 /// A write as it ran.
-struct Write<'p> {
+struct RecordedWrite<'p> {
     planned: &'p Planned,
     ended_ms: u64,
     is_acknowledged: bool,
 }
 
 /// With the first of so many parts of the fault.
-fn copies(search: &Search<'_>, parts: u64) -> Option<Plan> {
-    let evidence = earliest(search).filter(|evidence| evidence.operations.len() > SMALL_WITNESS)?;
-    let (plan, invoked, workload) = (pinned(search), invoked(&search.trial), search.workload());
-    let planned = |index: &u64| invoked.get(index).map(|(client, at)| &plan.scripts[*client][*at]);
+fn plan_with_copies(search: &Search<'_>, duration_divisor: u64) -> Option<Plan> {
+    let evidence =
+        earliest_evidence(search).filter(|evidence| evidence.operations.len() > MAX_SMALL_COUNTEREXAMPLE_OPS)?;
+    let (plan, op_positions, workload) =
+        (pin_to_recorded_times(search), invoked_op_positions(&search.trial), search.workload());
+    let planned = |index: &u64| op_positions.get(index).map(|(client, op_index)| &plan.scripts[*client][*op_index]);
     let key = evidence.operations.iter().find_map(planned)?.op.key.as_ref()?;
-    let write = |operation: &Operation<'_>| {
-        let planned =
-            planned(&operation.index()).filter(|it| it.op.key.as_ref() == Some(key) && !(workload.pure)(&it.op))?;
-        let ended = operation.completion.map_or(Duration::MAX, |event| event.time);
-        let (ended_ms, outcome) = (u64::try_from(ended.as_millis()).unwrap_or(u64::MAX), operation.outcome());
+    let to_recorded_write = |operation: &Operation<'_>| {
+        let planned = planned(&operation.index())
+            .filter(|entry| entry.op.key.as_ref() == Some(key) && !(workload.pure)(&entry.op))?;
+        let end_time = operation.completion.map_or(Duration::MAX, |event| event.time);
+        let (ended_ms, outcome) = (u64::try_from(end_time.as_millis()).unwrap_or(u64::MAX), operation.outcome());
         let is_acknowledged = matches!(outcome, Outcome::Ok(_));
-        (!matches!(outcome, Outcome::Fail)).then_some(Write { planned, ended_ms, is_acknowledged })
+        (!matches!(outcome, Outcome::Fail)).then_some(RecordedWrite { planned, ended_ms, is_acknowledged })
     };
-    let writes: Vec<Write<'_>> = search.trial.recording.history.operations().ok()?.iter().filter_map(write).collect();
-    let (delayed, fault) = slowest(&writes, &plan.schedule)?;
-    let fault = Step { lasts_ms: fault.lasts_ms / parts, ..fault.clone() };
-    let is_meanwhile =
-        |it: &&Write<'_>| it.is_acknowledged && it.planned.at_ms > fault.at_ms && it.ended_ms < fault.ends_ms();
-    let later: Vec<&Write<'_>> = writes.iter().rev().filter(is_meanwhile).take(LATER).collect();
-    later.first()?;
+    let writes: Vec<RecordedWrite<'_>> =
+        search.trial.recording.history.operations().ok()?.iter().filter_map(to_recorded_write).collect();
+    let (delayed_write, fault) = find_slowest_write(&writes, &plan.schedule)?;
+    let fault = Step { lasts_ms: fault.lasts_ms / duration_divisor, ..fault.clone() };
+    let is_acked_during_fault = |entry: &&RecordedWrite<'_>| {
+        entry.is_acknowledged && entry.planned.at_ms > fault.at_ms && entry.ended_ms < fault.ends_ms()
+    };
+    let later_writes: Vec<&RecordedWrite<'_>> =
+        writes.iter().rev().filter(is_acked_during_fault).take(MAX_LATER_WRITES).collect();
+    later_writes.first()?;
     let mut scripts: Vec<Script> = Vec::new();
-    for copy in 1..=COPIES {
-        let early = Planned { at_ms: fault.at_ms - (fault.at_ms - delayed.at_ms) * copy / COPIES, ..delayed.clone() };
-        for mut planned in later.iter().map(|write| write.planned.clone()).chain([early]) {
+    for copy in 1..=COPY_COUNT {
+        let early_write = Planned {
+            at_ms: fault.at_ms - (fault.at_ms - delayed_write.at_ms) * copy / COPY_COUNT,
+            ..delayed_write.clone()
+        };
+        for mut planned in
+            later_writes.iter().map(|to_recorded_write| to_recorded_write.planned.clone()).chain([early_write])
+        {
             planned.op.key = Some(format!("{key}c{copy}"));
             scripts.push(vec![planned]);
         }
     }
     let (setup, finale) = ((workload.setup)(&scripts), (workload.finale)(&scripts));
-    let tries = Plan { scripts, setup, finale, schedule: vec![fault], ..plan.clone() };
-    Some(cut(&tries, end_ms(&tries), workload))
+    let candidate = Plan { scripts, setup, finale, schedule: vec![fault], ..plan.clone() };
+    Some(truncate_plan(&candidate, end_ms(&candidate), workload))
 }
 
 /// The write that took longest of those during which a fault began, and the last such fault.
-fn slowest<'p>(writes: &[Write<'p>], schedule: &'p [Step]) -> Option<(&'p Planned, &'p Step)> {
-    let met = writes.iter().filter_map(|write| {
-        let is_met = |step: &&Step| {
+fn find_slowest_write<'p>(writes: &[RecordedWrite<'p>], schedule: &'p [Step]) -> Option<(&'p Planned, &'p Step)> {
+    let interrupted_writes = writes.iter().filter_map(|write| {
+        let begins_during_write = |step: &&Step| {
             !matches!(step.fault, Fault::Interleave { .. })
                 && (write.planned.at_ms..write.ended_ms).contains(&step.at_ms)
         };
-        Some((write, schedule.iter().rfind(is_met)?))
+        Some((write, schedule.iter().rfind(begins_during_write)?))
     });
-    met.max_by_key(|(write, _)| write.ended_ms - write.planned.at_ms).map(|(write, step)| (write.planned, step))
+    interrupted_writes
+        .max_by_key(|(write, _)| write.ended_ms - write.planned.at_ms)
+        .map(|(write, step)| (write.planned, step))
 }

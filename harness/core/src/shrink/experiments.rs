@@ -14,62 +14,67 @@ use crate::plan::Plan;
 use crate::simulate::redis_kind::NoRedis;
 
 /// Faults that are looked at, and messages that are let through: a run that was cut down has fewer.
-const FAULTS: usize = 8;
-const MESSAGES: usize = 6;
+const MAX_FAULTS: usize = 8;
+const MAX_MESSAGES: usize = 6;
 
 /// The length from which on a fault matters is looked for in so many steps, each half of the one before.
-const HALVINGS: u32 = 6;
+const MAX_BISECTION_STEPS: u32 = 6;
 
 /// Lengths are tried in multiples of this.
-const UNIT_MS: u64 = 10;
+const DURATION_GRANULARITY_MS: u64 = 10;
 
 /// Makes them, as far as the budget goes.
-pub(super) fn experiments(search: &Search<'_>) -> Result<Vec<Experiment>, NoRedis> {
+pub(super) fn run_experiments(search: &Search<'_>) -> Result<Vec<Experiment>, NoRedis> {
     let plan = search.plan();
-    let faults = plan.schedule.iter().take(FAULTS).map(|step| (Some(step.id), Change::Without, without(plan, step)));
-    let usual = || (None, Change::UsualDisks, Plan { syncs_ms: BTreeMap::new(), ..plan.clone() });
-    let mut made = search.oracle.compared(faults.chain((!plan.syncs_ms.is_empty()).then(usual)).collect())?;
-    let needed: BTreeSet<u32> = made.iter().filter(|one| !one.shows).filter_map(|one| one.step).collect();
-    for step in plan.schedule.iter().filter(|step| needed.contains(&step.id)) {
-        made.extend(shorter(search, step)?);
-        let passing = let_pass(&search.trial, step).into_iter().take(MESSAGES);
-        made.extend(search.oracle.compared(passing.collect())?);
+    let fault_removals =
+        plan.schedule.iter().take(MAX_FAULTS).map(|step| (Some(step.id), Change::Without, without_fault(plan, step)));
+    let default_disks = || (None, Change::UsualDisks, Plan { syncs_ms: BTreeMap::new(), ..plan.clone() });
+    let mut experiments = search
+        .oracle
+        .run_variations(fault_removals.chain((!plan.syncs_ms.is_empty()).then(default_disks)).collect())?;
+    let required_fault_ids: BTreeSet<u32> =
+        experiments.iter().filter(|experiment| !experiment.shows).filter_map(|experiment| experiment.step).collect();
+    for step in plan.schedule.iter().filter(|step| required_fault_ids.contains(&step.id)) {
+        experiments.extend(bisect_duration(search, step)?);
+        let variations = message_delivery_variations(&search.trial, step).into_iter().take(MAX_MESSAGES);
+        experiments.extend(search.oracle.run_variations(variations.collect())?);
     }
-    Ok(made)
+    Ok(experiments)
 }
 
-fn without(plan: &Plan, step: &Step) -> Plan {
+fn without_fault(plan: &Plan, step: &Step) -> Plan {
     let mut plan = plan.clone();
     plan.schedule.retain(|other| other.id != step.id);
     plan
 }
 
 /// The longest that it may last without showing the anomaly, and the shortest that shows it, as far as halving finds them.
-fn shorter(search: &Search<'_>, step: &Step) -> Result<Vec<Experiment>, NoRedis> {
-    let (mut least_ms, mut most_ms) = (0_u64, step.lasts_ms.min(search.plan().length_ms.saturating_sub(step.at_ms)));
-    let mut ends = [None, None];
-    for _ in 0..HALVINGS {
-        let lasts_ms = least_ms.midpoint(most_ms) / UNIT_MS * UNIT_MS;
-        if lasts_ms <= least_ms || lasts_ms >= most_ms {
+fn bisect_duration(search: &Search<'_>, step: &Step) -> Result<Vec<Experiment>, NoRedis> {
+    let (mut low_ms, mut high_ms) = (0_u64, step.lasts_ms.min(search.plan().length_ms.saturating_sub(step.at_ms)));
+    let mut bound_experiments = [None, None];
+    for _ in 0..MAX_BISECTION_STEPS {
+        let duration_ms = low_ms.midpoint(high_ms) / DURATION_GRANULARITY_MS * DURATION_GRANULARITY_MS;
+        if duration_ms <= low_ms || duration_ms >= high_ms {
             break;
         }
         let mut plan = search.plan().clone();
-        plan.schedule.iter_mut().filter(|other| other.id == step.id).for_each(|step| step.lasts_ms = lasts_ms);
-        let made = search.oracle.compared(vec![(Some(step.id), Change::Shorter { lasts_ms }, plan)])?;
-        let Some(one) = made.into_iter().next() else { break };
-        let (bound, end) = if one.shows { (&mut most_ms, 1) } else { (&mut least_ms, 0) };
-        *bound = lasts_ms;
-        ends[end] = Some(one);
+        plan.schedule.iter_mut().filter(|other| other.id == step.id).for_each(|step| step.lasts_ms = duration_ms);
+        let experiments =
+            search.oracle.run_variations(vec![(Some(step.id), Change::Shorter { lasts_ms: duration_ms }, plan)])?;
+        let Some(experiment) = experiments.into_iter().next() else { break };
+        let (bound, bound_index) = if experiment.shows { (&mut high_ms, 1) } else { (&mut low_ms, 0) };
+        *bound = duration_ms;
+        bound_experiments[bound_index] = Some(experiment);
     }
-    Ok(ends.into_iter().flatten().collect())
+    Ok(bound_experiments.into_iter().flatten().collect())
 }
 
 /// For each link that a cut closes, the run in which it closes only when the first message has passed that it took there and that is about
 /// what the operations are about.
 #[deny(clippy::wildcard_enum_match_arm)]
-fn let_pass(trial: &Trial, step: &Step) -> Vec<Variation> {
+fn message_delivery_variations(trial: &Trial, step: &Step) -> Vec<Variation> {
     let plan = &trial.case.plan;
-    let is_steady = match step.fault {
+    let is_steady_partition = match step.fault {
         Fault::Cut { .. } | Fault::CutLinks { .. } | Fault::Isolate { .. } => true,
         Fault::OneWay { .. }
         | Fault::Flap { .. }
@@ -85,65 +90,81 @@ fn let_pass(trial: &Trial, step: &Step) -> Vec<Variation> {
         | Fault::Disk { .. }
         | Fault::FlipBit { .. } => false,
     };
-    let Some(kind) = step.fault.cut_kind().filter(|_| is_steady) else { return Vec::new() };
+    let Some(kind) = step.fault.partition_kind().filter(|_| is_steady_partition) else { return Vec::new() };
     let Some(impact) = trial.recording.impacts.get(&step.id) else { return Vec::new() };
-    let (record, names) = (&trial.recording.record, names(plan));
-    let mut links = BTreeSet::new();
-    let mut runs = Vec::new();
-    for (message, content) in trial.recording.contents.of(&record.messages) {
+    let (record, search_terms) = (&trial.recording.record, operation_terms(plan));
+    let mut seen_links = BTreeSet::new();
+    let mut variations = Vec::new();
+    for (message, content) in trial.recording.contents.pair_with_prefixes(&record.messages) {
         let [from, to] = [message.from, message.to].map(|host| &*record.hosts[usize::from(host)]);
         let sent_ms = message.time_ns / 1_000_000;
         // What is under way when a cut begins is lost with it, or waits.
         let due_ms = sent_ms + latency_ms(plan, [from, to]);
-        let is_taken = due_ms >= step.at_ms && sent_ms < step.ends_ms() && step.fault.blocks(&impact.hosts, from, to);
-        let is_about_them = || names.iter().any(|name| content.windows(name.len()).any(|part| part == name.as_bytes()));
-        if message.what != MessageEvent::Send || !is_taken || links.contains(&(from, to)) || !is_about_them() {
+        let is_blocked = due_ms >= step.at_ms && sent_ms < step.ends_ms() && step.fault.blocks(&impact.hosts, from, to);
+        let mentions_operation =
+            || search_terms.iter().any(|term| content.windows(term.len()).any(|window| window == term.as_bytes()));
+        if message.what != MessageEvent::Send
+            || !is_blocked
+            || seen_links.contains(&(from, to))
+            || !mentions_operation()
+        {
             continue;
         }
-        links.insert((from, to));
+        seen_links.insert((from, to));
         let change = Change::LetsPass { from: from.to_owned(), to: to.to_owned(), sent_ms };
-        runs.push((
+        variations.push((
             Some(step.id),
             change,
-            closing_later(trial, step, kind, [from, to], due_ms + plan.tick_ms, &impact.hosts),
+            with_link_blocked_later(trial, step, kind, [from, to], due_ms + plan.tick_ms, &impact.hosts),
         ));
     }
-    runs
+    variations
 }
 
 fn latency_ms(plan: &Plan, link: [&str; 2]) -> u64 {
-    let known = plan.latencies.iter().find(|known| link.contains(&&*known.a) && link.contains(&&*known.b));
-    known.map_or(plan.tick_ms, |known| known.ms)
+    let latency = plan.latencies.iter().find(|latency| link.contains(&&*latency.a) && link.contains(&&*latency.b));
+    latency.map_or(plan.tick_ms, |latency| latency.ms)
 }
 
 /// What operations are about: their objects and their arguments. A single letter stands in every message.
-fn names(plan: &Plan) -> BTreeSet<&str> {
+fn operation_terms(plan: &Plan) -> BTreeSet<&str> {
     let operations = plan.scripts.iter().flatten().map(|planned| &planned.op);
-    operations.flat_map(|op| op.key.as_deref().into_iter().chain(op.texts())).filter(|name| name.len() > 1).collect()
+    operations
+        .flat_map(|op| op.key.as_deref().into_iter().chain(op.string_args()))
+        .filter(|term| term.len() > 1)
+        .collect()
 }
 
 /// The plan in which a cut closes one of its links later than the others.
-fn closing_later(trial: &Trial, step: &Step, kind: CutKind, link: [&str; 2], from_ms: u64, struck: &[String]) -> Plan {
+fn with_link_blocked_later(
+    trial: &Trial,
+    step: &Step,
+    kind: CutKind,
+    link: [&str; 2],
+    from_ms: u64,
+    targets: &[String],
+) -> Plan {
     let mut plan = trial.case.plan.clone();
-    let everyone = trial.case.cluster().everyone();
-    let is_cut = |a: &str, b: &str| step.fault.blocks(struck, a, b) || step.fault.blocks(struck, b, a);
+    let hosts = trial.case.cluster().hosts_with_clients();
+    let is_blocked = |a: &str, b: &str| step.fault.blocks(targets, a, b) || step.fault.blocks(targets, b, a);
     let pairs =
-        everyone.iter().enumerate().flat_map(|(at, a)| everyone[..at].iter().map(move |b| (b.clone(), a.clone())));
-    let (later, others) =
-        pairs.filter(|(a, b)| is_cut(a, b)).partition(|(a, b)| link.contains(&&**a) && link.contains(&&**b));
-    let cut = |links| Fault::CutLinks { kind, links };
+        hosts.iter().enumerate().flat_map(|(index, a)| hosts[..index].iter().map(move |b| (b.clone(), a.clone())));
+    let (delayed_part, other_links) =
+        pairs.filter(|(a, b)| is_blocked(a, b)).partition(|(a, b)| link.contains(&&**a) && link.contains(&&**b));
+    let partition_links = |links| Fault::CutLinks { kind, links };
     let id = plan.schedule.iter().map(|step| step.id).max().unwrap_or(0) + 1;
-    let later = Step {
+    let delayed_part = Step {
         id,
         at_ms: from_ms,
         lasts_ms: step.ends_ms().saturating_sub(from_ms),
-        fault: cut(later),
+        fault: partition_links(delayed_part),
         ..step.clone()
     };
-    let all = plan.schedule.iter_mut().find(|other| other.id == step.id).expect("the step belongs to the plan");
-    all.fault = cut(others);
-    plan.schedule.push(later);
-    plan.schedule.retain(|step| !step.fault.is_void() && step.lasts_ms > 0);
+    let original_step =
+        plan.schedule.iter_mut().find(|other| other.id == step.id).expect("the step belongs to the plan");
+    original_step.fault = partition_links(other_links);
+    plan.schedule.push(delayed_part);
+    plan.schedule.retain(|step| !step.fault.is_noop() && step.lasts_ms > 0);
     plan.schedule.sort_by_key(|step| (step.at_ms, step.id));
     plan
 }

@@ -7,88 +7,109 @@ use std::collections::BTreeSet;
 use netsplit_nemesis::{Schedule, Step};
 
 use super::Search;
-use super::passes::{Place, cut, evidence, named, pinned, places, without};
+use super::passes::{
+    OpPosition, all_op_positions, evidence_op_positions, matching_evidence, pin_to_recorded_times, truncate_plan,
+    without_operations,
+};
 use crate::plan::Plan;
 use crate::simulate::redis_kind::NoRedis;
 
 /// Of a run with many contradictions of the kind, so many are looked at: by one of them it may be easier to see than by the first.
-const CONTRADICTIONS: usize = 4;
+const MAX_COUNTEREXAMPLES: usize = 4;
 
 /// So many faults are tried with each, the nearest first.
-const FAULTS: usize = 4;
+const MAX_NEAREST_FAULTS: usize = 4;
 
 /// What was asked so shortly before is tried with them.
-const BEFORE_MS: [u64; 2] = [1000, 5000];
+const LOOKBACK_WINDOWS_MS: [u64; 2] = [1000, 5000];
 
 /// Tries the operations of the evidence alone, without any fault, with each of the nearest, with pairs of these, and with all; then with the
 /// operations before them.
-pub(super) fn witness_alone(search: &mut Search<'_>) -> Result<(), NoRedis> {
-    let mut witnesses: Vec<BTreeSet<Place>> =
-        evidence(search).take(CONTRADICTIONS).map(|evidence| named(search, evidence)).collect();
+pub(super) fn try_counterexample_only(search: &mut Search<'_>) -> Result<(), NoRedis> {
+    let mut counterexamples: Vec<BTreeSet<OpPosition>> = matching_evidence(search)
+        .take(MAX_COUNTEREXAMPLES)
+        .map(|evidence| evidence_op_positions(search, evidence))
+        .collect();
     // Nodes that do not come back may do so without being asked anything.
-    witnesses.extend(witnesses.is_empty().then(BTreeSet::new));
-    witnesses.dedup();
-    let pinned = pinned(search);
+    counterexamples.extend(counterexamples.is_empty().then(BTreeSet::new));
+    counterexamples.dedup();
+    let pinned_plan = pin_to_recorded_times(search);
     let mut candidates = Vec::new();
     // A fault that waited for a sync, or for a message, may meet another one now, and the same harm.
-    let planned = &search.plan().schedule;
-    let mut add = |plan: &Plan, schedule: &[&Step]| {
-        candidates.push(with(plan, schedule));
-        let waiting: Vec<&Step> =
-            planned.iter().filter(|step| schedule.iter().any(|begun| begun.id == step.id && begun != step)).collect();
-        if schedule.len() == 1 && !waiting.is_empty() {
-            candidates.push(with(plan, &waiting));
+    let original_schedule = &search.plan().schedule;
+    let mut add_candidate = |plan: &Plan, schedule: &[&Step]| {
+        candidates.push(with_schedule(plan, schedule));
+        let unpinned_steps: Vec<&Step> = original_schedule
+            .iter()
+            .filter(|step| schedule.iter().any(|pinned_step| pinned_step.id == step.id && pinned_step != step))
+            .collect();
+        if schedule.len() == 1 && !unpinned_steps.is_empty() {
+            candidates.push(with_schedule(plan, &unpinned_steps));
         }
     };
-    let plans: Vec<Plan> = witnesses.iter().map(|named| only(search, &pinned, named)).collect();
-    let first = &plans[0];
-    add(first, &[]);
+    let plans: Vec<Plan> =
+        counterexamples.iter().map(|counterexample| retain_operations(search, &pinned_plan, counterexample)).collect();
+    let first_plan = &plans[0];
+    add_candidate(first_plan, &[]);
     // What else happened to the same objects may have led there.
-    let on_their_keys = only(search, &pinned, &with_those_on_their_keys(&pinned, &witnesses[0]));
-    add(&on_their_keys, &[]);
-    add(&on_their_keys, &nearest(search, &on_their_keys));
+    let same_key_plan = retain_operations(search, &pinned_plan, &ops_on_same_keys(&pinned_plan, &counterexamples[0]));
+    add_candidate(&same_key_plan, &[]);
+    add_candidate(&same_key_plan, &faults_by_distance(search, &same_key_plan));
     for plan in &plans {
-        add(plan, &[]);
-        nearest(search, plan).into_iter().take(FAULTS).for_each(|step| add(plan, &[step]));
+        add_candidate(plan, &[]);
+        faults_by_distance(search, plan)
+            .into_iter()
+            .take(MAX_NEAREST_FAULTS)
+            .for_each(|step| add_candidate(plan, &[step]));
     }
-    let near = nearest(search, first);
-    for (at, one) in near.iter().take(FAULTS).enumerate() {
-        near[..at].iter().for_each(|other| add(first, &[other, one]));
+    let nearby_faults = faults_by_distance(search, first_plan);
+    for (index, fault) in nearby_faults.iter().take(MAX_NEAREST_FAULTS).enumerate() {
+        nearby_faults[..index].iter().for_each(|other| add_candidate(first_plan, &[other, fault]));
     }
-    add(first, &near);
-    for before_ms in BEFORE_MS {
-        let plan = only(search, &pinned, &with_those_before(&pinned, &witnesses[0], before_ms));
-        add(&plan, &[]);
-        nearest(search, &plan).into_iter().take(FAULTS).for_each(|step| add(&plan, &[step]));
+    add_candidate(first_plan, &nearby_faults);
+    for lookback_ms in LOOKBACK_WINDOWS_MS {
+        let plan = retain_operations(
+            search,
+            &pinned_plan,
+            &ops_shortly_before(&pinned_plan, &counterexamples[0], lookback_ms),
+        );
+        add_candidate(&plan, &[]);
+        faults_by_distance(search, &plan)
+            .into_iter()
+            .take(MAX_NEAREST_FAULTS)
+            .for_each(|step| add_candidate(&plan, &[step]));
     }
     let workload = search.workload();
-    let all = places(&pinned).len();
-    let smaller = candidates.into_iter().filter(|plan| places(plan).len() < all);
-    search.advance(smaller.map(|plan| cut(&plan, end_ms(&plan), workload)))?;
+    let total_ops = all_op_positions(&pinned_plan).len();
+    let smaller_plans = candidates.into_iter().filter(|plan| all_op_positions(plan).len() < total_ops);
+    search.try_candidates(smaller_plans.map(|plan| truncate_plan(&plan, end_ms(&plan), workload)))?;
     Ok(())
 }
 
 /// The plan with no operations but these.
-pub(super) fn only(search: &Search<'_>, plan: &Plan, kept: &BTreeSet<Place>) -> Plan {
-    let others: Vec<Place> = places(plan).into_iter().filter(|place| !kept.contains(place)).collect();
-    without(plan, &others, search.workload())
+pub(super) fn retain_operations(search: &Search<'_>, plan: &Plan, retained_ops: &BTreeSet<OpPosition>) -> Plan {
+    let removed_ops: Vec<OpPosition> =
+        all_op_positions(plan).into_iter().filter(|position| !retained_ops.contains(position)).collect();
+    without_operations(plan, &removed_ops, search.workload())
 }
 
-fn with_those_on_their_keys(plan: &Plan, named: &BTreeSet<Place>) -> BTreeSet<Place> {
-    let key = |(client, at): &Place| plan.scripts[*client][*at].op.key.as_deref();
-    let keys: BTreeSet<Option<&str>> = named.iter().map(key).collect();
-    places(plan).into_iter().filter(|place| keys.contains(&key(place))).collect()
+fn ops_on_same_keys(plan: &Plan, counterexample: &BTreeSet<OpPosition>) -> BTreeSet<OpPosition> {
+    let key = |(client, index): &OpPosition| plan.scripts[*client][*index].op.key.as_deref();
+    let keys: BTreeSet<Option<&str>> = counterexample.iter().map(key).collect();
+    all_op_positions(plan).into_iter().filter(|position| keys.contains(&key(position))).collect()
 }
 
-fn with_those_before(plan: &Plan, named: &BTreeSet<Place>, before_ms: u64) -> BTreeSet<Place> {
-    let at_ms = |(client, at): &Place| plan.scripts[*client][*at].at_ms;
-    let is_before = |place: &Place| {
-        named.iter().any(|named| (at_ms(named).saturating_sub(before_ms)..=at_ms(named)).contains(&at_ms(place)))
+fn ops_shortly_before(plan: &Plan, counterexample: &BTreeSet<OpPosition>, lookback_ms: u64) -> BTreeSet<OpPosition> {
+    let at_ms = |(client, index): &OpPosition| plan.scripts[*client][*index].at_ms;
+    let is_before = |position: &OpPosition| {
+        counterexample.iter().any(|counterexample| {
+            (at_ms(counterexample).saturating_sub(lookback_ms)..=at_ms(counterexample)).contains(&at_ms(position))
+        })
     };
-    places(plan).into_iter().filter(is_before).collect()
+    all_op_positions(plan).into_iter().filter(is_before).collect()
 }
 
-pub(super) fn with(plan: &Plan, schedule: &[&Step]) -> Plan {
+pub(super) fn with_schedule(plan: &Plan, schedule: &[&Step]) -> Plan {
     let mut schedule: Schedule = schedule.iter().map(|&step| step.clone()).collect();
     schedule.sort_by_key(|step| (step.at_ms, step.id));
     Plan { schedule, ..plan.clone() }
@@ -96,20 +117,20 @@ pub(super) fn with(plan: &Plan, schedule: &[&Step]) -> Plan {
 
 /// When every fault is healed and every operation answered, or given up.
 pub(super) fn end_ms(plan: &Plan) -> u64 {
-    let asked = plan.scripts.iter().flatten().map(|planned| planned.at_ms + plan.deadline_ms);
-    let ends = plan.schedule.iter().map(Step::ends_ms).chain(asked);
-    ends.max().unwrap_or(0).clamp(plan.start_ms + 1, plan.length_ms)
+    let op_deadlines = plan.scripts.iter().flatten().map(|planned| planned.at_ms + plan.deadline_ms);
+    let end_times = plan.schedule.iter().map(Step::ends_ms).chain(op_deadlines);
+    end_times.max().unwrap_or(0).clamp(plan.start_ms + 1, plan.length_ms)
 }
 
 /// The faults that hit something, those first that were there when one of the plan's operations was asked, or nearly.
-pub(super) fn nearest<'p>(search: &Search<'_>, plan: &'p Plan) -> Vec<&'p Step> {
-    let asked: Vec<u64> = plan.scripts.iter().flatten().map(|planned| planned.at_ms).collect();
+pub(super) fn faults_by_distance<'p>(search: &Search<'_>, plan: &'p Plan) -> Vec<&'p Step> {
+    let invocation_times: Vec<u64> = plan.scripts.iter().flatten().map(|planned| planned.at_ms).collect();
     let effects = &search.trial.results.effects;
     let is_effective = |step: &&Step| effects.iter().any(|effect| effect.step == step.id && effect.is_effective());
-    let mut near: Vec<&Step> = plan.schedule.iter().filter(is_effective).collect();
-    near.sort_by_key(|step| {
-        let apart = |at_ms: &u64| step.at_ms.saturating_sub(*at_ms).max(at_ms.saturating_sub(step.ends_ms()));
-        (asked.iter().map(apart).min(), Reverse(step.at_ms))
+    let mut faults: Vec<&Step> = plan.schedule.iter().filter(is_effective).collect();
+    faults.sort_by_key(|step| {
+        let distance_ms = |at_ms: &u64| step.at_ms.saturating_sub(*at_ms).max(at_ms.saturating_sub(step.ends_ms()));
+        (invocation_times.iter().map(distance_ms).min(), Reverse(step.at_ms))
     });
-    near
+    faults
 }

@@ -60,10 +60,16 @@ pub struct Options<'a> {
 
 /// Returns the time budget and the work limit for shrinking a run of `case`.
 ///
-/// A time budget that the user `requested` is the only limit. By default, a simulated system is limited to `max_work`, and real programs
-/// are limited to `for_programs`, because a recording does not show how much CPU time they need.
-pub fn limits(case: &Case, requested: Option<Duration>, for_programs: Duration, max_work: u64) -> (Duration, u64) {
-    match requested.or(case.settings().has_expensive_runs.then_some(for_programs)) {
+/// A time budget that the user `requested_budget` is the only limit. By default, a simulated system is limited to
+/// `max_work`, and real programs
+/// are limited to `program_budget`, because a recording does not show how much CPU time they need.
+pub fn limits(
+    case: &Case,
+    requested_budget: Option<Duration>,
+    program_budget: Duration,
+    max_work: u64,
+) -> (Duration, u64) {
+    match requested_budget.or(case.settings().has_expensive_runs.then_some(program_budget)) {
         Some(budget) => (budget, u64::MAX),
         None => (Duration::MAX, max_work),
     }
@@ -92,7 +98,7 @@ pub struct Size {
 
 impl Size {
     /// The size of `plan`.
-    pub fn of(plan: &Plan) -> Size {
+    pub fn from_plan(plan: &Plan) -> Size {
         Size {
             faults: plan.schedule.len(),
             operations: plan.scripts.iter().map(Vec::len).sum(),
@@ -108,17 +114,17 @@ impl Size {
     /// Describes the change in faults and operations since `before`, such as `from 32 faults and 900 operations to 1 fault and 2
     /// operations`. Counts that did not change are omitted. Returns `None` if neither count changed.
     #[doc(hidden)]
-    pub fn change_from(&self, before: &Size) -> Option<String> {
+    pub fn describe_change_from(&self, before: &Size) -> Option<String> {
         let counts = [(before.faults, self.faults, "fault"), (before.operations, self.operations, "operation")];
-        let changed = counts.into_iter().filter(|(before, after, _)| before != after);
+        let changed_counts = counts.into_iter().filter(|(before, after, _)| before != after);
         let (from, to): (Vec<String>, Vec<String>) =
-            changed.map(|(before, after, noun)| (count(before, noun), count(after, noun))).unzip();
+            changed_counts.map(|(before, after, noun)| (count(before, noun), count(after, noun))).unzip();
         (!from.is_empty()).then(|| format!("from {} to {}", from.join(" and "), to.join(" and ")))
     }
 
     /// As programs read it.
     #[doc(hidden)]
-    pub fn document(&self) -> serde_json::Value {
+    pub fn to_json(&self) -> serde_json::Value {
         serde_json::json!({
             "faults": self.faults, "operations": self.operations, "setup": self.setup, "final_reads": self.final_reads,
             "clients": self.clients, "keys": self.keys, "nodes": self.nodes,
@@ -142,24 +148,24 @@ pub struct Shrunk {
 
 /// Why there is nothing to show for a search.
 #[derive(Debug, thiserror::Error)]
-pub enum Failed {
+pub enum ShrinkError {
     /// A run could not be made.
     #[error(transparent)]
     NoRedis(#[from] NoRedis),
     /// Two runs of the result differ.
     #[error(
-        "the system is not deterministic: two runs of the shrunk plan first differ at line {}{}\n{SUSPECTS}",
+        "the system is not deterministic: two runs of the shrunk plan first differ at line {}{}\n{NONDETERMINISM_HINT}",
         .0.line, .0.describe("first run", "second run")
     )]
     Differs(Box<Difference>),
 }
 
 /// What makes runs of one plan differ.
-const SUSPECTS: &str = "Common causes are the real clock, host files, unseeded random numbers, `HashMap` iteration order, threads, \
+const NONDETERMINISM_HINT: &str = "Common causes are the real clock, host files, unseeded random numbers, `HashMap` iteration order, threads, \
      `tokio::spawn`, and `tokio::select!` without `biased`.";
 
 /// Shrinks the plan of `trial`, which shows `signature`. The result was run twice more, with the same digest.
-pub fn shrink(trial: Trial, signature: &Signature, options: &Options<'_>) -> Result<Shrunk, Failed> {
+pub fn shrink(trial: Trial, signature: &Signature, options: &Options<'_>) -> Result<Shrunk, ShrinkError> {
     shrink_within(trial, signature, options, u64::MAX)
 }
 
@@ -171,33 +177,34 @@ pub fn shrink_within(
     signature: &Signature,
     options: &Options<'_>,
     max_work: u64,
-) -> Result<Shrunk, Failed> {
+) -> Result<Shrunk, ShrinkError> {
     let oracle = Oracle::new(&trial, signature.clone(), options, max_work);
-    let passes = if trial.case.settings().has_expensive_runs { passes::OF_PROGRAMS } else { passes::PASSES };
+    let passes = if trial.case.settings().has_expensive_runs { passes::PROGRAM_PASSES } else { passes::PASSES };
     let mut search = Search { trial, oracle };
     loop {
-        let before = Size::of(search.plan());
+        let size_before = Size::from_plan(search.plan());
         for pass in passes {
             pass(&mut search)?;
         }
-        if Size::of(search.plan()) == before || search.oracle.is_exhausted() {
+        if Size::from_plan(search.plan()) == size_before || search.oracle.is_exhausted() {
             break;
         }
     }
-    search.trial.results.experiments = experiments::experiments(&search)?;
+    search.trial.results.experiments = experiments::run_experiments(&search)?;
     for _ in 0..2 {
-        let again = Trial::of(search.trial.case.clone())?;
-        if again.results.digest != search.trial.results.digest {
-            let [one, next] = [&search.trial, &again].map(|trial| transcript(&trial.recording));
+        let rerun = Trial::run(search.trial.case.clone())?;
+        if rerun.results.digest != search.trial.results.digest {
+            let [first_transcript, second_transcript] =
+                [&search.trial, &rerun].map(|trial| transcript(&trial.recording));
             // a digest holds more than a transcript, which is for people
             let digest = |trial: &Trial| Some(format!("digest {}", trial.results.digest));
-            let difference = Difference::first(&one, &next).unwrap_or_else(|| Difference {
-                line: one.lines().count(),
+            let difference = Difference::first(&first_transcript, &second_transcript).unwrap_or_else(|| Difference {
+                line: first_transcript.lines().count(),
                 before: Vec::new(),
                 one: digest(&search.trial),
-                other: digest(&again),
+                other: digest(&rerun),
             });
-            return Err(Failed::Differs(Box::new(difference)));
+            return Err(ShrinkError::Differs(Box::new(difference)));
         }
     }
     let (is_minimal, runs) = (!search.oracle.is_exhausted(), search.oracle.runs());
@@ -209,7 +216,7 @@ pub fn with_experiments(trial: Trial, signature: &Signature) -> Result<Trial, No
     let options = Options { jobs: 1, budget: Duration::MAX, stop: &|| false, progress: &|_, _| () };
     let oracle = Oracle::new(&trial, signature.clone(), &options, u64::MAX);
     let mut search = Search { trial, oracle };
-    search.trial.results.experiments = experiments::experiments(&search)?;
+    search.trial.results.experiments = experiments::run_experiments(&search)?;
     Ok(search.trial)
 }
 
@@ -229,10 +236,10 @@ impl Search<'_> {
     }
 
     /// Goes on with the first of `candidates` that still shows the signature, and returns its place.
-    fn advance(&mut self, candidates: impl Iterator<Item = Plan> + Send) -> Result<Option<usize>, NoRedis> {
-        let Some((place, trial)) = self.oracle.first(candidates)? else { return Ok(None) };
+    fn try_candidates(&mut self, candidates: impl Iterator<Item = Plan> + Send) -> Result<Option<usize>, NoRedis> {
+        let Some((index, trial)) = self.oracle.find_first_failing(candidates)? else { return Ok(None) };
         self.trial = trial;
-        self.oracle.tell(self.plan());
-        Ok(Some(place))
+        self.oracle.report_progress(self.plan());
+        Ok(Some(index))
     }
 }

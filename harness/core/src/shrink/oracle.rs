@@ -16,13 +16,13 @@ use crate::judge::signature::Signature;
 use crate::pipeline::Trial;
 use crate::plan::Plan;
 use crate::plan::case::Case;
-use crate::simulate::{NoPrograms, NoRun};
+use crate::simulate::{ProgramError, SimulationError};
 
 /// A time budget reserves this many runs for the final determinism check.
-const CHECKS: u32 = 2;
+const DETERMINISM_CHECK_RUNS: u32 = 2;
 
 /// A time budget reserves this many runs for the experiments.
-const EXPERIMENTS: u32 = 8;
+const RESERVED_EXPERIMENT_RUNS: u32 = 8;
 
 /// A plan with one change, and the id of the fault that was changed.
 pub(super) type Variation = (Option<u32>, Change, Plan);
@@ -35,9 +35,9 @@ pub(crate) struct Oracle<'a> {
     /// Whether the original run was conclusive, in which case the search accepts only conclusive runs. See [`proof`].
     must_be_conclusive: bool,
     options: &'a Options<'a>,
-    /// The limit on the search, in the units of [`work::of`]. The experiments may use half as much again.
+    /// The limit on the search, in the units of [`work::run_cost`]. The experiments may use half as much again.
     max_work: u64,
-    started: Instant,
+    start_time: Instant,
     state: Mutex<State>,
 }
 
@@ -46,10 +46,10 @@ struct State {
     runs: usize,
     work: u64,
     /// The real time that the smallest failing run took.
-    took: Duration,
+    run_duration: Duration,
     is_exhausted: bool,
     /// The digests of the plans that do not reproduce the failure. Every round of passes proposes many of them again.
-    refuted: BTreeSet<[u8; 32]>,
+    rejected_digests: BTreeSet<[u8; 32]>,
 }
 
 /// The reason for running a batch of plans.
@@ -65,20 +65,20 @@ enum Purpose {
 struct Attempt {
     digest: [u8; 32],
     work: u64,
-    took: Duration,
+    duration: Duration,
     /// `None` if the programs did not start, which can happen with fewer nodes or a shorter startup time.
-    overall: Option<Overall>,
+    verdict: Option<Overall>,
     /// The run, if it reproduces the failure.
-    failing: Option<Trial>,
+    failing_trial: Option<Trial>,
 }
 
 /// The state that the workers of one batch share.
 struct Batch<'p> {
     plans: &'p mut (dyn Iterator<Item = (usize, Plan)> + Send),
     /// The digests of the plans that were started.
-    started: BTreeSet<[u8; 32]>,
+    started_digests: BTreeSet<[u8; 32]>,
     /// The results by the index of their plan.
-    finished: BTreeMap<usize, Result<Attempt, NoRun>>,
+    results: BTreeMap<usize, Result<Attempt, SimulationError>>,
     work: u64,
     is_decided: bool,
 }
@@ -86,23 +86,26 @@ struct Batch<'p> {
 impl<'a> Oracle<'a> {
     pub(crate) fn new(original: &Trial, signature: Signature, options: &'a Options<'a>, max_work: u64) -> Oracle<'a> {
         let (case, must_be_conclusive) = (original.case.clone(), proof::is_conclusive(original, &signature));
-        Oracle { case, signature, must_be_conclusive, options, max_work, started: now(), state: Mutex::default() }
+        Oracle { case, signature, must_be_conclusive, options, max_work, start_time: now(), state: Mutex::default() }
     }
 
     /// Returns the index and the run of the first valid candidate that reproduces the failure, if one is found within the limits.
-    pub(crate) fn first(&self, candidates: impl Iterator<Item = Plan> + Send) -> Result<Option<(usize, Trial)>, NoRun> {
-        let last = self.run_batch(&mut candidates.enumerate(), Purpose::Search)?.pop();
-        Ok(last.and_then(|(index, attempt)| Some((index, attempt.failing?))))
+    pub(crate) fn find_first_failing(
+        &self,
+        candidates: impl Iterator<Item = Plan> + Send,
+    ) -> Result<Option<(usize, Trial)>, SimulationError> {
+        let last_attempt = self.run_batch(&mut candidates.enumerate(), Purpose::Search)?.pop();
+        Ok(last_attempt.and_then(|(index, attempt)| Some((index, attempt.failing_trial?))))
     }
 
     /// Runs each variation as an experiment, as far as the limits allow.
-    pub(super) fn compared(&self, variations: Vec<Variation>) -> Result<Vec<Experiment>, NoRun> {
+    pub(super) fn run_variations(&self, variations: Vec<Variation>) -> Result<Vec<Experiment>, SimulationError> {
         let (changes, plans): (Vec<_>, Vec<_>) =
             variations.into_iter().map(|(step, change, plan)| ((step, change), plan)).unzip();
         let attempts = self.run_batch(&mut plans.into_iter().enumerate(), Purpose::Experiments)?;
         let experiments = attempts.into_iter().filter_map(|(index, attempt)| {
             let (step, change) = changes[index].clone();
-            Some(Experiment { step, change, shows: attempt.failing.is_some(), overall: attempt.overall? })
+            Some(Experiment { step, change, shows: attempt.failing_trial.is_some(), overall: attempt.verdict? })
         });
         Ok(experiments.collect())
     }
@@ -112,11 +115,12 @@ impl<'a> Oracle<'a> {
         &self,
         plans: &mut (dyn Iterator<Item = (usize, Plan)> + Send),
         purpose: Purpose,
-    ) -> Result<Vec<(usize, Attempt)>, NoRun> {
+    ) -> Result<Vec<(usize, Attempt)>, SimulationError> {
         let is_search = purpose == Purpose::Search;
         let max_work = if is_search { self.max_work } else { self.max_work.saturating_add(self.max_work / 2) };
         let work = self.state().work;
-        let batch = Batch { plans, started: BTreeSet::new(), finished: BTreeMap::new(), work, is_decided: false };
+        let batch =
+            Batch { plans, started_digests: BTreeSet::new(), results: BTreeMap::new(), work, is_decided: false };
         let batch = Mutex::new(batch);
         std::thread::scope(|scope| {
             for _ in 0..self.options.jobs.max(1) {
@@ -124,21 +128,21 @@ impl<'a> Oracle<'a> {
             }
         });
         let (mut state, mut attempts) = (self.state(), Vec::new());
-        for (index, attempt) in batch.into_inner().expect("no worker panics").finished {
+        for (index, attempt) in batch.into_inner().expect("no worker panics").results {
             if state.work >= max_work {
                 break;
             }
             let attempt = attempt?;
             state.runs += 1;
             state.work += attempt.work;
-            let is_found = is_search && attempt.failing.is_some();
-            if is_found {
-                state.took = attempt.took;
-            } else if is_search && attempt.overall.is_some() {
-                state.refuted.insert(attempt.digest);
+            let is_reproduced = is_search && attempt.failing_trial.is_some();
+            if is_reproduced {
+                state.run_duration = attempt.duration;
+            } else if is_search && attempt.verdict.is_some() {
+                state.rejected_digests.insert(attempt.digest);
             }
             attempts.push((index, attempt));
-            if is_found {
+            if is_reproduced {
                 break;
             }
         }
@@ -151,29 +155,31 @@ impl<'a> Oracle<'a> {
         let is_search = purpose == Purpose::Search;
         loop {
             let mut shared = batch.lock().expect("no worker panics");
-            let is_late = || if is_search { self.is_out_of_time() } else { !self.has_time_for(CHECKS) };
-            if shared.is_decided || shared.work >= max_work || is_late() {
+            let is_over_budget =
+                || if is_search { self.is_out_of_time() } else { !self.has_time_for(DETERMINISM_CHECK_RUNS) };
+            if shared.is_decided || shared.work >= max_work || is_over_budget() {
                 return;
             }
             let Some((index, plan)) = shared.plans.next() else { return };
             let digest = Sha256::digest(serde_json::to_vec(&plan).expect("plans serialize to JSON")).into();
-            if is_search && (self.state().refuted.contains(&digest) || !shared.started.insert(digest)) {
+            if is_search && (self.state().rejected_digests.contains(&digest) || !shared.started_digests.insert(digest))
+            {
                 continue;
             }
             drop(shared);
-            let Ok(case) = self.case.with(plan) else { continue };
-            let attempt = self.attempt(case, digest, purpose);
+            let Ok(case) = self.case.with_plan(plan) else { continue };
+            let attempt = self.run_attempt(case, digest, purpose);
             let mut shared = batch.lock().expect("no worker panics");
             shared.work += attempt.as_ref().map_or(0, |attempt| attempt.work);
-            shared.is_decided |= attempt.as_ref().map_or(true, |attempt| is_search && attempt.failing.is_some());
-            shared.finished.insert(index, attempt);
+            shared.is_decided |= attempt.as_ref().map_or(true, |attempt| is_search && attempt.failing_trial.is_some());
+            shared.results.insert(index, attempt);
         }
     }
 
-    fn attempt(&self, case: Case, digest: [u8; 32], purpose: Purpose) -> Result<Attempt, NoRun> {
-        let started = now();
-        let trial = match Trial::of(case) {
-            Err(NoRun::Programs(NoPrograms::NotReady { .. })) => None,
+    fn run_attempt(&self, case: Case, digest: [u8; 32], purpose: Purpose) -> Result<Attempt, SimulationError> {
+        let start_time = now();
+        let trial = match Trial::run(case) {
+            Err(SimulationError::Programs(ProgramError::NotReady { .. })) => None,
             result => Some(result?),
         };
         let needs_proof = purpose == Purpose::Search && self.must_be_conclusive;
@@ -183,10 +189,10 @@ impl<'a> Oracle<'a> {
         };
         Ok(Attempt {
             digest,
-            work: trial.as_ref().map_or(0, work::of),
-            took: started.elapsed(),
-            overall: trial.as_ref().map(|trial| trial.results.overall),
-            failing: trial.filter(reproduces),
+            work: trial.as_ref().map_or(0, work::run_cost),
+            duration: start_time.elapsed(),
+            verdict: trial.as_ref().map(|trial| trial.results.overall),
+            failing_trial: trial.filter(reproduces),
         })
     }
 
@@ -196,14 +202,14 @@ impl<'a> Oracle<'a> {
 
     /// Returns whether the time budget allows this many more runs like the smallest failing run.
     fn has_time_for(&self, runs: u32) -> bool {
-        let took = self.state().took;
-        self.started.elapsed() + runs * took < self.options.budget && !(self.options.stop)()
+        let run_duration = self.state().run_duration;
+        self.start_time.elapsed() + runs * run_duration < self.options.budget && !(self.options.stop)()
     }
 
     /// Returns whether the search has to end. If runs are slow, the last quarter of the time budget is left to the experiments.
     fn is_out_of_time(&self) -> bool {
-        let is_late = self.started.elapsed() > self.options.budget / 4 * 3;
-        if !self.has_time_for(CHECKS + if is_late { EXPERIMENTS } else { 1 }) {
+        let is_in_last_quarter = self.start_time.elapsed() > self.options.budget / 4 * 3;
+        if !self.has_time_for(DETERMINISM_CHECK_RUNS + if is_in_last_quarter { RESERVED_EXPERIMENT_RUNS } else { 1 }) {
             self.state().is_exhausted = true;
         }
         self.is_exhausted()
@@ -211,7 +217,7 @@ impl<'a> Oracle<'a> {
 
     /// Returns whether half of the time budget is spent.
     pub(crate) fn is_half_spent(&self) -> bool {
-        self.started.elapsed() > self.options.budget / 2
+        self.start_time.elapsed() > self.options.budget / 2
     }
 
     /// Returns whether a limit ended the search.
@@ -230,8 +236,8 @@ impl<'a> Oracle<'a> {
     }
 
     /// Reports the smallest plan so far to the progress callback.
-    pub(crate) fn tell(&self, plan: &Plan) {
-        (self.options.progress)(&Size::of(plan), self.runs());
+    pub(crate) fn report_progress(&self, plan: &Plan) {
+        (self.options.progress)(&Size::from_plan(plan), self.runs());
     }
 }
 

@@ -16,123 +16,130 @@ type Pass = fn(&mut Search<'_>) -> Result<(), NoRedis>;
 
 /// In the order in which they are done.
 pub(super) const PASSES: &[Pass] = &[
-    guesses::witness_alone,
-    as_it_ran,
-    end,
+    guesses::try_counterexample_only,
+    pin_start_times,
+    trim_end,
     // Each later run is shorter then. Where clients ask all the time, there are none.
     times::close_gaps,
-    families,
-    faults,
-    keys,
-    operations,
-    setup,
-    final_reads,
-    clients,
+    remove_fault_families,
+    remove_faults,
+    remove_keys,
+    remove_operations,
+    remove_setup_ops,
+    remove_final_reads,
+    remove_clients,
     nodes::drop_nodes,
     times::close_gaps,
-    times::round,
+    times::round_times,
     // With other times fewer may do, and that none can be left out is to be known of the plan that is the last.
-    faults,
-    operations,
+    remove_faults,
+    remove_operations,
 ];
 
 /// The same where runs take seconds, and the budget ends before the passes do: what a reader gains most by comes first.
-pub(super) const OF_PROGRAMS: &[Pass] = &[
-    around::short_runs,
-    retimed::transactions,
-    delayed::writes,
-    around::prefix,
+pub(super) const PROGRAM_PASSES: &[Pass] = &[
+    around::try_short_runs,
+    retimed::try_retimed_transactions,
+    delayed::try_delayed_writes,
+    around::try_prefix,
     // Most findings take no more.
-    around::one_fault,
-    around::few_faults,
-    around::operations,
-    around::thinner,
-    together::stops,
-    around::one_fault,
-    around::nearest_faults,
-    around::operations,
-    faults,
-    around::operations,
-    around::others,
-    operations,
-    nodes::spare_hosts,
+    around::try_single_faults,
+    around::try_fault_windows,
+    around::try_nearest_operations,
+    around::thin_out_writes,
+    together::merge_overlapping_stops,
+    around::try_single_faults,
+    around::try_nearest_faults,
+    around::try_nearest_operations,
+    remove_faults,
+    around::try_nearest_operations,
+    around::remove_other_operations,
+    remove_operations,
+    nodes::remove_fault_targets,
     times::close_gaps,
-    end,
-    final_reads,
-    clients,
+    trim_end,
+    remove_final_reads,
+    remove_clients,
     nodes::drop_nodes,
-    times::round,
-    faults,
-    operations,
+    times::round_times,
+    remove_faults,
+    remove_operations,
 ];
 
 /// Lengths are cut to a multiple of this.
 const LENGTH_UNIT_MS: u64 = 100;
 
 /// Has every fault and every operation begin when it did in the run, and leaves out the operations that never did.
-fn as_it_ran(search: &mut Search<'_>) -> Result<(), NoRedis> {
-    let begun: BTreeSet<Place> = invoked(&search.trial).into_values().collect();
-    let never: Vec<Place> = places(search.plan()).into_iter().filter(|place| !begun.contains(place)).collect();
-    let pinned = without(&pinned(search), &never, search.workload());
-    if pinned != *search.plan() {
-        search.advance(std::iter::once(pinned))?;
+fn pin_start_times(search: &mut Search<'_>) -> Result<(), NoRedis> {
+    let started_ops: BTreeSet<OpPosition> = invoked_op_positions(&search.trial).into_values().collect();
+    let unstarted_ops: Vec<OpPosition> =
+        all_op_positions(search.plan()).into_iter().filter(|position| !started_ops.contains(position)).collect();
+    let pinned_plan = without_operations(&pin_to_recorded_times(search), &unstarted_ops, search.workload());
+    if pinned_plan != *search.plan() {
+        search.try_candidates(std::iter::once(pinned_plan))?;
     }
     Ok(())
 }
 
 /// The plan in which everything begins when it did in its run. An operation that had to wait for its client would come earlier without the
 /// operations before it, and meet others than it met; a fault that waited for a sync would meet another one.
-pub(super) fn pinned(search: &Search<'_>) -> Plan {
-    let (mut pinned, invoked) = (search.plan().clone(), invoked(&search.trial));
-    for step in &mut pinned.schedule {
-        *step = search.trial.recording.begun(step);
+pub(super) fn pin_to_recorded_times(search: &Search<'_>) -> Plan {
+    let (mut pinned_plan, positions_by_event) = (search.plan().clone(), invoked_op_positions(&search.trial));
+    for step in &mut pinned_plan.schedule {
+        *step = search.trial.recording.resolve_step(step);
     }
     for event in &search.trial.recording.history.events {
-        if let (Some((client, at)), Ok(ms)) = (invoked.get(&event.index), u64::try_from(event.time.as_millis())) {
-            pinned.scripts[*client][*at].at_ms = ms;
+        if let (Some((client, index)), Ok(ms)) =
+            (positions_by_event.get(&event.index), u64::try_from(event.time.as_millis()))
+        {
+            pinned_plan.scripts[*client][*index].at_ms = ms;
         }
     }
-    pinned
+    pinned_plan
 }
 
 /// Cuts what comes after the anomaly: the final reads and the wait for them, then the end of the main phase.
-fn end(search: &mut Search<'_>) -> Result<(), NoRedis> {
+fn trim_end(search: &mut Search<'_>) -> Result<(), NoRedis> {
     let workload = search.workload();
     let plan = search.plan().clone();
     if !plan.finale.is_empty() {
-        search.advance(std::iter::once(Plan { finale: Vec::new(), quiet_ms: 0, ..plan }))?;
+        search.try_candidates(std::iter::once(Plan { finale: Vec::new(), quiet_ms: 0, ..plan }))?;
     }
     loop {
         let plan = search.plan().clone();
-        let seen = evidence(search).next().and_then(|evidence| last_ms(&search.trial, evidence));
+        let anomaly_end_ms =
+            matching_evidence(search).next().and_then(|evidence| evidence_end_ms(&search.trial, evidence));
         let mut lengths: Vec<u64> = [1, 2, 4, 6, 7].iter().map(|eighths| plan.length_ms * eighths / 8).collect();
-        lengths.extend(seen);
+        lengths.extend(anomaly_end_ms);
         for length in &mut lengths {
             *length = (*length / LENGTH_UNIT_MS + 1) * LENGTH_UNIT_MS;
         }
         lengths.retain(|length| (plan.start_ms + 1..plan.length_ms).contains(length));
         lengths.sort_unstable();
         lengths.dedup();
-        if search.advance(lengths.into_iter().map(|length_ms| cut(&plan, length_ms, workload)))?.is_none() {
+        if search
+            .try_candidates(lengths.into_iter().map(|length_ms| truncate_plan(&plan, length_ms, workload)))?
+            .is_none()
+        {
             return Ok(());
         }
     }
 }
 
 /// The plan with a main phase of `length_ms`, and nothing that would begin after it.
-pub(super) fn cut(plan: &Plan, length_ms: u64, workload: &Workload) -> Plan {
+pub(super) fn truncate_plan(plan: &Plan, length_ms: u64, workload: &Workload) -> Plan {
     let mut plan = Plan { length_ms, ..plan.clone() };
     plan.schedule.retain(|step| step.at_ms < length_ms);
     for step in &mut plan.schedule {
         step.lasts_ms = step.lasts_ms.min(length_ms - step.at_ms);
     }
     plan.scripts.iter_mut().for_each(|script| script.retain(|planned| planned.at_ms < length_ms));
-    settle(&mut plan, workload);
+    update_setup_and_final_reads(&mut plan, workload);
     plan
 }
 
 /// Leaves out all faults of a family.
-fn families(search: &mut Search<'_>) -> Result<(), NoRedis> {
+fn remove_fault_families(search: &mut Search<'_>) -> Result<(), NoRedis> {
     ddmin(
         search,
         |plan| {
@@ -147,7 +154,7 @@ fn families(search: &mut Search<'_>) -> Result<(), NoRedis> {
     )
 }
 
-fn faults(search: &mut Search<'_>) -> Result<(), NoRedis> {
+fn remove_faults(search: &mut Search<'_>) -> Result<(), NoRedis> {
     ddmin(
         search,
         |plan| plan.schedule.iter().map(|step| step.id).collect(),
@@ -159,52 +166,57 @@ fn faults(search: &mut Search<'_>) -> Result<(), NoRedis> {
     )
 }
 
-fn keys(search: &mut Search<'_>) -> Result<(), NoRedis> {
+fn remove_keys(search: &mut Search<'_>) -> Result<(), NoRedis> {
     let workload = search.workload();
     ddmin(
         search,
         |plan| netsplit_workloads::op::keys(&plan.scripts),
         |plan, keys| {
-            let has = |place: &Place| op(plan, *place).key.as_ref().is_some_and(|key| keys.contains(key));
-            without(plan, &places(plan).into_iter().filter(has).collect::<Vec<_>>(), workload)
+            let uses_removed_key =
+                |position: &OpPosition| op_at(plan, *position).key.as_ref().is_some_and(|key| keys.contains(key));
+            without_operations(
+                plan,
+                &all_op_positions(plan).into_iter().filter(uses_removed_key).collect::<Vec<_>>(),
+                workload,
+            )
         },
     )
 }
 
-fn operations(search: &mut Search<'_>) -> Result<(), NoRedis> {
+fn remove_operations(search: &mut Search<'_>) -> Result<(), NoRedis> {
     let workload = search.workload();
-    ddmin(search, places, |plan, dropped| without(plan, dropped, workload))
+    ddmin(search, all_op_positions, |plan, removed_ops| without_operations(plan, removed_ops, workload))
 }
 
-fn setup(search: &mut Search<'_>) -> Result<(), NoRedis> {
+fn remove_setup_ops(search: &mut Search<'_>) -> Result<(), NoRedis> {
     ddmin(
         search,
         |plan| (0..plan.setup.len()).collect(),
-        |plan, places| {
+        |plan, indices| {
             let mut plan = plan.clone();
-            plan.setup = drop_places(plan.setup, places);
+            plan.setup = remove_indices(plan.setup, indices);
             plan
         },
     )
 }
 
 /// Leaves out final reads, and nodes that they are asked of.
-fn final_reads(search: &mut Search<'_>) -> Result<(), NoRedis> {
+fn remove_final_reads(search: &mut Search<'_>) -> Result<(), NoRedis> {
     ddmin(
         search,
         |plan| (0..plan.finale.len()).collect(),
-        |plan, places| {
+        |plan, indices| {
             let mut plan = plan.clone();
-            plan.finale = drop_places(plan.finale, places);
+            plan.finale = remove_indices(plan.finale, indices);
             plan
         },
     )?;
     ddmin(
         search,
         |plan| (0..plan.finale_nodes.len()).collect(),
-        |plan, places| {
+        |plan, indices| {
             let mut plan = plan.clone();
-            plan.finale_nodes = drop_places(plan.finale_nodes, places);
+            plan.finale_nodes = remove_indices(plan.finale_nodes, indices);
             plan
         },
     )?;
@@ -212,24 +224,24 @@ fn final_reads(search: &mut Search<'_>) -> Result<(), NoRedis> {
 }
 
 /// Leaves out clients without operations, then lets one client do what two did.
-fn clients(search: &mut Search<'_>) -> Result<(), NoRedis> {
-    let mut idle = search.plan().clone();
-    idle.scripts.retain(|script| !script.is_empty());
-    idle.scripts.extend(idle.scripts.is_empty().then(Script::new));
-    if idle != *search.plan() {
-        search.advance(std::iter::once(idle))?;
+fn remove_clients(search: &mut Search<'_>) -> Result<(), NoRedis> {
+    let mut without_idle_clients = search.plan().clone();
+    without_idle_clients.scripts.retain(|script| !script.is_empty());
+    without_idle_clients.scripts.extend(without_idle_clients.scripts.is_empty().then(Script::new));
+    if without_idle_clients != *search.plan() {
+        search.try_candidates(std::iter::once(without_idle_clients))?;
     }
     loop {
         let plan = search.plan().clone();
         let count = plan.scripts.len();
         let pairs = (1..count).rev().flat_map(|from| (0..from).map(move |into| (from, into)));
-        if search.advance(pairs.map(|(from, into)| merged(&plan, from, into)))?.is_none() {
+        if search.try_candidates(pairs.map(|(from, into)| merge_clients(&plan, from, into)))?.is_none() {
             return Ok(());
         }
     }
 }
 
-fn merged(plan: &Plan, from: usize, into: usize) -> Plan {
+fn merge_clients(plan: &Plan, from: usize, into: usize) -> Plan {
     let mut plan = plan.clone();
     let script = plan.scripts.remove(from);
     plan.scripts[into].extend(script);
@@ -238,110 +250,112 @@ fn merged(plan: &Plan, from: usize, into: usize) -> Plan {
 }
 
 /// An operation of a plan: its client, and its place in that client's script.
-pub(super) type Place = (usize, usize);
+pub(super) type OpPosition = (usize, usize);
 
 /// All operations in the order of their times.
-pub(super) fn places(plan: &Plan) -> Vec<Place> {
-    let mut places: Vec<Place> = plan
+pub(super) fn all_op_positions(plan: &Plan) -> Vec<OpPosition> {
+    let mut positions: Vec<OpPosition> = plan
         .scripts
         .iter()
         .enumerate()
-        .flat_map(|(client, script)| (0..script.len()).map(move |at| (client, at)))
+        .flat_map(|(client, script)| (0..script.len()).map(move |index| (client, index)))
         .collect();
-    places.sort_by_key(|(client, at)| (plan.scripts[*client][*at].at_ms, *client, *at));
-    places
+    positions.sort_by_key(|(client, index)| (plan.scripts[*client][*index].at_ms, *client, *index));
+    positions
 }
 
-fn op(plan: &Plan, (client, at): Place) -> &Op {
-    &plan.scripts[client][at].op
+fn op_at(plan: &Plan, (client, index): OpPosition) -> &Op {
+    &plan.scripts[client][index].op
 }
 
 /// The plan without some operations, and without the set-up and the final reads that are then about nothing.
-pub(super) fn without(plan: &Plan, dropped: &[Place], workload: &Workload) -> Plan {
-    let dropped: BTreeSet<Place> = dropped.iter().copied().collect();
+pub(super) fn without_operations(plan: &Plan, removed_ops: &[OpPosition], workload: &Workload) -> Plan {
+    let removed_ops: BTreeSet<OpPosition> = removed_ops.iter().copied().collect();
     let mut plan = plan.clone();
     for (client, script) in plan.scripts.iter_mut().enumerate() {
-        let mut at = 0;
+        let mut index = 0;
         script.retain(|_| {
-            at += 1;
-            !dropped.contains(&(client, at - 1))
+            index += 1;
+            !removed_ops.contains(&(client, index - 1))
         });
     }
-    settle(&mut plan, workload);
+    update_setup_and_final_reads(&mut plan, workload);
     plan
 }
 
 /// The set-up and the final reads are what the workload would ask for these scripts, or go: a read that looks for less than
 /// was written would find a loss that is none.
-fn settle(plan: &mut Plan, workload: &Workload) {
-    plan.setup = still(&plan.setup, (workload.setup)(&plan.scripts));
-    plan.finale = still(&plan.finale, (workload.finale)(&plan.scripts));
+fn update_setup_and_final_reads(plan: &mut Plan, workload: &Workload) {
+    plan.setup = match_operations(&plan.setup, (workload.setup)(&plan.scripts));
+    plan.finale = match_operations(&plan.finale, (workload.finale)(&plan.scripts));
 }
 
 /// Those of `old` that are among `new`: the same operation, or else one of the same name and key, which no other stands for.
-fn still(old: &[Op], mut new: Vec<Op>) -> Vec<Op> {
-    let is_like = |old: &Op, new: &Op| new.f == old.f && new.key == old.key;
-    let take = |wanted: &Op| {
-        let same = new.iter().position(|new| new == wanted);
-        let like = || new.iter().position(|new| is_like(wanted, new) && !old.contains(new));
-        same.or_else(like).map(|at| new.remove(at))
+fn match_operations(old: &[Op], mut new: Vec<Op>) -> Vec<Op> {
+    let is_similar = |old: &Op, new: &Op| new.f == old.f && new.key == old.key;
+    let take_match = |old_op: &Op| {
+        let exact_match = new.iter().position(|new| new == old_op);
+        let similar_match = || new.iter().position(|new| is_similar(old_op, new) && !old.contains(new));
+        exact_match.or_else(similar_match).map(|index| new.remove(index))
     };
-    old.iter().filter_map(take).collect()
+    old.iter().filter_map(take_match).collect()
 }
 
-fn drop_places<T>(items: Vec<T>, dropped: &[usize]) -> Vec<T> {
-    items.into_iter().enumerate().filter(|(at, _)| !dropped.contains(at)).map(|(_, item)| item).collect()
+fn remove_indices<T>(items: Vec<T>, indices: &[usize]) -> Vec<T> {
+    items.into_iter().enumerate().filter(|(index, _)| !indices.contains(index)).map(|(_, item)| item).collect()
 }
 
 /// All evidence for the signature; none if it is no checker's.
-pub(super) fn evidence<'s>(search: &'s Search<'_>) -> impl Iterator<Item = &'s Evidence> {
-    let wanted = search.oracle.signature();
-    let all = search.trial.results.evidence();
-    all.filter(|(checker, evidence)| *checker == wanted.checker && evidence.anomaly == wanted.anomaly)
+pub(super) fn matching_evidence<'s>(search: &'s Search<'_>) -> impl Iterator<Item = &'s Evidence> {
+    let signature = search.oracle.signature();
+    let all_evidence = search.trial.results.evidence();
+    all_evidence
+        .filter(|(checker, evidence)| *checker == signature.checker && evidence.anomaly == signature.anomaly)
         .map(|(_, evidence)| evidence)
 }
 
 /// The evidence that was complete first: the fewest faults can have led to it.
-pub(super) fn earliest<'s>(search: &'s Search<'_>) -> Option<&'s Evidence> {
+pub(super) fn earliest_evidence<'s>(search: &'s Search<'_>) -> Option<&'s Evidence> {
     let (events, length_ms) = (&search.trial.recording.history.events, u128::from(search.plan().length_ms));
-    let first_final = events.iter().find(|event| event.time.as_millis() >= length_ms).map(|event| event.index);
+    let first_final_read = events.iter().find(|event| event.time.as_millis() >= length_ms).map(|event| event.index);
     // What final reads show was wrong when the other operations were done.
-    let last = |evidence: &Evidence| {
-        evidence.operations.iter().copied().filter(|index| first_final.is_none_or(|first| *index < first)).max()
+    let last_main_phase_op = |evidence: &Evidence| {
+        evidence.operations.iter().copied().filter(|index| first_final_read.is_none_or(|first| *index < first)).max()
     };
-    let has_final_read = |evidence: &Evidence| evidence.operations.iter().copied().max() != last(evidence);
-    evidence(search).min_by_key(|evidence| (has_final_read(evidence), last(evidence)))
+    let has_final_read =
+        |evidence: &Evidence| evidence.operations.iter().copied().max() != last_main_phase_op(evidence);
+    matching_evidence(search).min_by_key(|evidence| (has_final_read(evidence), last_main_phase_op(evidence)))
 }
 
 /// The operations of the scripts that evidence names.
-pub(super) fn named(search: &Search<'_>, evidence: &Evidence) -> BTreeSet<Place> {
-    let invoked = invoked(&search.trial);
-    evidence.operations.iter().filter_map(|index| invoked.get(index).copied()).collect()
+pub(super) fn evidence_op_positions(search: &Search<'_>, evidence: &Evidence) -> BTreeSet<OpPosition> {
+    let positions_by_event = invoked_op_positions(&search.trial);
+    evidence.operations.iter().filter_map(|index| positions_by_event.get(index).copied()).collect()
 }
 
 /// When the last operation of `evidence` that is no final read ended, in milliseconds.
-fn last_ms(trial: &Trial, evidence: &Evidence) -> Option<u64> {
+fn evidence_end_ms(trial: &Trial, evidence: &Evidence) -> Option<u64> {
     let length_ms = u128::from(trial.case.length_ms);
     let operations = trial.recording.history.operations().ok()?;
-    let named = operations.iter().filter(|operation| evidence.operations.contains(&operation.index()));
-    let ends = named.filter_map(|operation| {
-        let begun = operation.invocation.time.as_millis() < length_ms;
-        begun.then(|| operation.completion.unwrap_or(operation.invocation).time.as_millis())
+    let evidence_ops = operations.iter().filter(|operation| evidence.operations.contains(&operation.index()));
+    let end_times = evidence_ops.filter_map(|operation| {
+        let is_in_main_phase = operation.invocation.time.as_millis() < length_ms;
+        is_in_main_phase.then(|| operation.completion.unwrap_or(operation.invocation).time.as_millis())
     });
-    ends.max().and_then(|ms| u64::try_from(ms).ok())
+    end_times.max().and_then(|ms| u64::try_from(ms).ok())
 }
 
 /// The operations of the scripts that were invoked, by the index of their invocation.
-pub(super) fn invoked(trial: &Trial) -> BTreeMap<u64, Place> {
+pub(super) fn invoked_op_positions(trial: &Trial) -> BTreeMap<u64, OpPosition> {
     let scripts = &trial.case.scripts;
     let (may_redirect, length_ms) = (trial.case.settings().may_redirect_requests, u128::from(trial.case.length_ms));
     let may_be_redirected = |event: &Event| may_redirect && event.time.as_millis() < length_ms;
-    let mut next = vec![0; scripts.len()];
-    let mut invoked = BTreeMap::new();
+    let mut next_op_index = vec![0; scripts.len()];
+    let mut positions_by_event = BTreeMap::new();
     for event in &trial.recording.history.events {
         let (Actor::Process(process), Kind::Invoke) = (&event.process, event.kind) else { continue };
         let client = usize::try_from(*process).unwrap_or(usize::MAX) % scripts.len();
-        let Some(planned) = scripts[client].get(next[client]) else { continue };
+        let Some(planned) = scripts[client].get(next_op_index[client]) else { continue };
         // What is not the next of the script is a read that the script does not hold.
         let is_next = event.time.as_millis() >= u128::from(planned.at_ms)
             && (event.node.as_deref() == Some(planned.node.as_str()) || may_be_redirected(event))
@@ -349,11 +363,11 @@ pub(super) fn invoked(trial: &Trial) -> BTreeMap<u64, Place> {
             && event.key == planned.op.key_value()
             && event.value == planned.op.value();
         if is_next {
-            invoked.insert(event.index, (client, next[client]));
-            next[client] += 1;
+            positions_by_event.insert(event.index, (client, next_op_index[client]));
+            next_op_index[client] += 1;
         }
     }
-    invoked
+    positions_by_event
 }
 
 #[cfg(test)]
@@ -361,18 +375,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_done_to_one_key_several_times_stays_apart() {
+    fn matches_repeated_operations_on_a_key_individually() {
         let create = |url: &str| Op::on("g", "create", &[url]);
-        let all = || ["a", "b", "c"].map(create).to_vec();
-        assert_eq!(still(&all(), all()), all());
-        assert_eq!(still(&[create("c"), create("a")], all()), [create("c"), create("a")]);
-        assert_eq!(still(&all(), vec![create("b")]), [create("b")]);
-        assert_eq!(still(&all(), vec![]), []);
+        let all_ops = || ["a", "b", "c"].map(create).to_vec();
+        assert_eq!(match_operations(&all_ops(), all_ops()), all_ops());
+        assert_eq!(match_operations(&[create("c"), create("a")], all_ops()), [create("c"), create("a")]);
+        assert_eq!(match_operations(&all_ops(), vec![create("b")]), [create("b")]);
+        assert_eq!(match_operations(&all_ops(), vec![]), []);
     }
 
     #[test]
-    fn a_final_read_that_looks_for_less_takes_the_place_of_the_one_that_looked_for_more() {
-        let read = |sought: &[&str]| Op::new("read", sought.iter().copied());
-        assert_eq!(still(&[read(&["a", "b"])], vec![read(&["b"])]), [read(&["b"])]);
+    fn replaces_a_final_read_with_its_narrower_version() {
+        let read = |values: &[&str]| Op::new("read", values.iter().copied());
+        assert_eq!(match_operations(&[read(&["a", "b"])], vec![read(&["b"])]), [read(&["b"])]);
     }
 }

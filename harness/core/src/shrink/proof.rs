@@ -14,11 +14,11 @@ pub(super) fn is_conclusive(trial: &Trial, signature: &Signature) -> bool {
     let Trial { case, recording, results } = trial;
     match (signature.checker.as_str(), signature.anomaly.as_str()) {
         ("set-full", "lost") => {
-            let settled = Duration::from_millis(case.settled_ms());
-            let first_final = recording.history.events.iter().find(|event| event.time >= settled);
+            let settle_time = Duration::from_millis(case.settled_ms());
+            let first_final_read = recording.history.events.iter().find(|event| event.time >= settle_time);
             // The report describes the first counterexample, so that counterexample must be the conclusive one.
             let read = results.evidence_of(signature).and_then(|evidence| evidence.culprit);
-            read.zip(first_final).is_some_and(|(read, first_final)| read >= first_final.index)
+            read.zip(first_final_read).is_some_and(|(read, first_final_read)| read >= first_final_read.index)
         }
         // The evidence names only the send, so every log must still be polled at the end.
         ("kafka", "unseen") => {

@@ -3,18 +3,18 @@
 use netsplit_workloads::Workload;
 
 use super::Search;
-use super::passes::cut;
+use super::passes::truncate_plan;
 use crate::plan::Plan;
 use crate::simulate::redis_kind::NoRedis;
 
 /// Gaps are closed in multiples of this, so that what was round stays round.
-const GAP_MS: u64 = 1000;
+const GAP_UNIT_MS: u64 = 1000;
 
 /// From the roundest on; each divides the ones before it or is at least as coarse as a tick.
-const UNITS_MS: [u64; 6] = [1000, 500, 100, 50, 20, 10];
+const ROUNDING_UNITS_MS: [u64; 6] = [1000, 500, 100, 50, 20, 10];
 
 /// The latency of a link that does not matter.
-const USUAL_LATENCY_MS: u64 = 10;
+const DEFAULT_LATENCY_MS: u64 = 10;
 
 /// Moves everything behind a long gap towards it.
 pub(super) fn close_gaps(search: &mut Search<'_>) -> Result<(), NoRedis> {
@@ -22,91 +22,101 @@ pub(super) fn close_gaps(search: &mut Search<'_>) -> Result<(), NoRedis> {
     loop {
         let plan = search.plan().clone();
         // With less time to come up, programs show what is wrong with a cluster that is not formed yet.
-        let mut starts = if search.trial.case.settings().needs_startup_time { vec![] } else { vec![0] };
-        starts.push(plan.start_ms);
-        starts.extend(plan.schedule.iter().flat_map(|step| [step.at_ms, step.ends_ms().min(plan.length_ms)]));
-        starts.extend(plan.scripts.iter().flatten().map(|planned| planned.at_ms));
-        starts.push(plan.length_ms);
-        starts.sort_unstable();
-        let gaps = starts.windows(2).filter(|pair| pair[1] - pair[0] > GAP_MS).map(|pair| (pair[1], pair[1] - pair[0]));
-        let closed = gaps.map(|(from_ms, gap_ms)| earlier(&plan, from_ms, (gap_ms - 1) / GAP_MS * GAP_MS, workload));
-        if search.advance(closed)?.is_none() {
+        let mut event_times = if search.trial.case.settings().needs_startup_time { vec![] } else { vec![0] };
+        event_times.push(plan.start_ms);
+        event_times.extend(plan.schedule.iter().flat_map(|step| [step.at_ms, step.ends_ms().min(plan.length_ms)]));
+        event_times.extend(plan.scripts.iter().flatten().map(|planned| planned.at_ms));
+        event_times.push(plan.length_ms);
+        event_times.sort_unstable();
+        let gaps = event_times
+            .windows(2)
+            .filter(|pair| pair[1] - pair[0] > GAP_UNIT_MS)
+            .map(|pair| (pair[1], pair[1] - pair[0]));
+        let candidates = gaps
+            .map(|(from_ms, gap_ms)| shift_earlier(&plan, from_ms, (gap_ms - 1) / GAP_UNIT_MS * GAP_UNIT_MS, workload));
+        if search.try_candidates(candidates)?.is_none() {
             return Ok(());
         }
     }
 }
 
-/// The plan with everything from `from_ms` on `by_ms` earlier; a fault that spans the gap gets shorter.
-pub(super) fn earlier(plan: &Plan, from_ms: u64, by_ms: u64, workload: &Workload) -> Plan {
-    let moved = |ms: u64| if ms >= from_ms { ms - by_ms } else { ms };
+/// The plan with everything from `from_ms` on `shift_ms` earlier; a fault that spans the gap gets shorter.
+pub(super) fn shift_earlier(plan: &Plan, from_ms: u64, shift_ms: u64, workload: &Workload) -> Plan {
+    let shift = |ms: u64| if ms >= from_ms { ms - shift_ms } else { ms };
     let mut plan = plan.clone();
     for step in &mut plan.schedule {
-        let ends_ms = moved(step.ends_ms().min(plan.length_ms));
-        step.at_ms = moved(step.at_ms);
+        let ends_ms = shift(step.ends_ms().min(plan.length_ms));
+        step.at_ms = shift(step.at_ms);
         step.lasts_ms = ends_ms - step.at_ms;
     }
-    plan.scripts.iter_mut().flatten().for_each(|planned| planned.at_ms = moved(planned.at_ms));
-    plan.start_ms = moved(plan.start_ms);
-    let length_ms = moved(plan.length_ms);
-    cut(&plan, length_ms, workload)
+    plan.scripts.iter_mut().flatten().for_each(|planned| planned.at_ms = shift(planned.at_ms));
+    plan.start_ms = shift(plan.start_ms);
+    let length_ms = shift(plan.length_ms);
+    truncate_plan(&plan, length_ms, workload)
 }
 
 /// Rounds every time: all at once to the roundest unit that works, then each alone. The quiet period stays as long as there
 /// are final reads: a right system, too, needs it to agree.
-pub(super) fn round(search: &mut Search<'_>) -> Result<(), NoRedis> {
+pub(super) fn round_times(search: &mut Search<'_>) -> Result<(), NoRedis> {
     let plan = search.plan().clone();
     // Programs need the time before the main phase to come up.
     if plan.setup.is_empty() && plan.start_ms > 0 && !search.trial.case.settings().needs_startup_time {
-        search.advance(std::iter::once(Plan { start_ms: 0, ..plan }))?;
+        search.try_candidates(std::iter::once(Plan { start_ms: 0, ..plan }))?;
     }
     let plan = search.plan().clone();
-    let times = 0..times(&mut plan.clone()).len();
-    search.advance(UNITS_MS.iter().filter_map(|unit_ms| rounded(&plan, times.clone(), *unit_ms)))?;
-    for at in times {
+    let time_indices = 0..times_mut(&mut plan.clone()).len();
+    search.try_candidates(
+        ROUNDING_UNITS_MS.iter().filter_map(|unit_ms| with_rounded_times(&plan, time_indices.clone(), *unit_ms)),
+    )?;
+    for index in time_indices {
         let plan = search.plan().clone();
-        search.advance(UNITS_MS.iter().filter_map(|unit_ms| rounded(&plan, at..at + 1, *unit_ms)))?;
+        search.try_candidates(
+            ROUNDING_UNITS_MS.iter().filter_map(|unit_ms| with_rounded_times(&plan, index..index + 1, *unit_ms)),
+        )?;
     }
-    latencies(search)?;
-    disks(search)
+    reset_latencies(search)?;
+    reset_disks(search)
 }
 
 /// Every time of a plan: when and how long for faults, when for operations.
-fn times(plan: &mut Plan) -> Vec<&mut u64> {
+fn times_mut(plan: &mut Plan) -> Vec<&mut u64> {
     let faults = plan.schedule.iter_mut().flat_map(|step| [&mut step.at_ms, &mut step.lasts_ms]);
     faults.chain(plan.scripts.iter_mut().flatten().map(|planned| &mut planned.at_ms)).collect()
 }
 
-/// The plan with the times at `places` rounded to `unit_ms`; `None` if they are no rounder then, or out of order.
-fn rounded(plan: &Plan, places: std::ops::Range<usize>, unit_ms: u64) -> Option<Plan> {
-    let mut rounder = plan.clone();
-    let (mut better, length_ms) = (false, plan.length_ms);
-    for time in &mut times(&mut rounder)[places] {
-        let nearest = (**time + unit_ms / 2) / unit_ms * unit_ms;
-        let worse = roundness(nearest) <= roundness(**time) || nearest >= length_ms;
-        if !worse {
-            **time = nearest;
-            better = true;
+/// The plan with the times at `indices` rounded to `unit_ms`; `None` if they are no rounder then, or out of order.
+fn with_rounded_times(plan: &Plan, indices: std::ops::Range<usize>, unit_ms: u64) -> Option<Plan> {
+    let mut rounded_plan = plan.clone();
+    let (mut is_improved, length_ms) = (false, plan.length_ms);
+    for time in &mut times_mut(&mut rounded_plan)[indices] {
+        let rounded_ms = (**time + unit_ms / 2) / unit_ms * unit_ms;
+        let should_skip = roundness(rounded_ms) <= roundness(**time) || rounded_ms >= length_ms;
+        if !should_skip {
+            **time = rounded_ms;
+            is_improved = true;
         }
     }
-    let in_order = rounder.scripts.iter().all(|script| script.is_sorted_by_key(|planned| planned.at_ms));
-    let in_time = rounder.schedule.iter().all(|step| step.lasts_ms > 0 && step.ends_ms() <= length_ms);
-    (better && in_order && in_time && rounder.schedule.is_sorted_by_key(|step| step.at_ms)).then_some(rounder)
+    let in_order = rounded_plan.scripts.iter().all(|script| script.is_sorted_by_key(|planned| planned.at_ms));
+    let in_bounds = rounded_plan.schedule.iter().all(|step| step.lasts_ms > 0 && step.ends_ms() <= length_ms);
+    (is_improved && in_order && in_bounds && rounded_plan.schedule.is_sorted_by_key(|step| step.at_ms))
+        .then_some(rounded_plan)
 }
 
 /// How round a time is: the more, the rounder.
 fn roundness(ms: u64) -> usize {
-    UNITS_MS.len() - UNITS_MS.iter().position(|unit_ms| ms.is_multiple_of(*unit_ms)).unwrap_or(UNITS_MS.len())
+    ROUNDING_UNITS_MS.len()
+        - ROUNDING_UNITS_MS.iter().position(|unit_ms| ms.is_multiple_of(*unit_ms)).unwrap_or(ROUNDING_UNITS_MS.len())
 }
 
 /// Gives all links the usual latency, or all that can have it.
-fn latencies(search: &mut Search<'_>) -> Result<(), NoRedis> {
+fn reset_latencies(search: &mut Search<'_>) -> Result<(), NoRedis> {
     super::ddmin::ddmin(
         search,
-        |plan| (0..plan.latencies.len()).filter(|at| plan.latencies[*at].ms != USUAL_LATENCY_MS).collect(),
-        |plan, places: &[usize]| {
+        |plan| (0..plan.latencies.len()).filter(|index| plan.latencies[*index].ms != DEFAULT_LATENCY_MS).collect(),
+        |plan, indices: &[usize]| {
             let mut plan = plan.clone();
-            for at in places {
-                plan.latencies[*at].ms = USUAL_LATENCY_MS;
+            for index in indices {
+                plan.latencies[*index].ms = DEFAULT_LATENCY_MS;
             }
             plan
         },
@@ -114,7 +124,7 @@ fn latencies(search: &mut Search<'_>) -> Result<(), NoRedis> {
 }
 
 /// Makes all disks as fast as usual, or all that can be.
-fn disks(search: &mut Search<'_>) -> Result<(), NoRedis> {
+fn reset_disks(search: &mut Search<'_>) -> Result<(), NoRedis> {
     super::ddmin::ddmin(
         search,
         |plan| plan.syncs_ms.keys().cloned().collect(),
@@ -133,7 +143,7 @@ mod tests {
     #[test]
     fn rounder_times_are_multiples_of_larger_units() {
         let times = [4321, 4310, 4320, 4350, 4300, 4500, 4000, 0];
-        let measured: Vec<usize> = times.iter().map(|ms| roundness(*ms)).collect();
-        assert_eq!(measured, [0, 1, 2, 3, 4, 5, 6, 6]);
+        let scores: Vec<usize> = times.iter().map(|ms| roundness(*ms)).collect();
+        assert_eq!(scores, [0, 1, 2, 3, 4, 5, 6, 6]);
     }
 }

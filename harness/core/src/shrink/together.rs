@@ -9,39 +9,40 @@ use crate::plan::Plan;
 use crate::simulate::redis_kind::NoRedis;
 
 /// Tries one fault in the place of several that stop hosts in the same way at the same time: for all such groups at once, then for each.
-pub(super) fn stops(search: &mut Search<'_>) -> Result<(), NoRedis> {
+pub(super) fn merge_overlapping_stops(search: &mut Search<'_>) -> Result<(), NoRedis> {
     loop {
         let plan = search.plan().clone();
-        let groups = groups(&plan.schedule);
+        let groups = overlapping_groups(&plan.schedule);
         let choices = groups.chunks(groups.len().max(1)).chain(groups.chunks(1));
-        let schedules = choices.flat_map(|groups| SPANS.map(|span| merged(&plan.schedule, groups, span)));
-        if search.advance(schedules.map(|schedule| Plan { schedule, ..plan.clone() }))?.is_none() {
+        let schedules =
+            choices.flat_map(|groups| MERGE_STRATEGIES.map(|strategy| merge_groups(&plan.schedule, groups, strategy)));
+        if search.try_candidates(schedules.map(|schedule| Plan { schedule, ..plan.clone() }))?.is_none() {
             return Ok(());
         }
     }
 }
 
 /// The schedule with one fault for each such group.
-pub(super) fn all(schedule: &Schedule) -> Schedule {
-    merged(schedule, &groups(schedule), SPANS[0])
+pub(super) fn merge_all_groups(schedule: &Schedule) -> Schedule {
+    merge_groups(schedule, &overlapping_groups(schedule), MERGE_STRATEGIES[0])
 }
 
 /// Which of two beginnings is kept, and which of two ends.
-type Span = [fn(u64, u64) -> u64; 2];
+type MergeStrategy = [fn(u64, u64) -> u64; 2];
 
 /// While all hosts were down, until the last was back, and while any was down.
-const SPANS: [Span; 3] = [[u64::max, u64::min], [u64::max, u64::max], [u64::min, u64::max]];
+const MERGE_STRATEGIES: [MergeStrategy; 3] = [[u64::max, u64::min], [u64::max, u64::max], [u64::min, u64::max]];
 
 /// Stops of one kind that have a moment in common.
-fn groups(schedule: &Schedule) -> Vec<Vec<&Step>> {
+fn overlapping_groups(schedule: &Schedule) -> Vec<Vec<&Step>> {
     let mut groups: Vec<Vec<&Step>> = Vec::new();
-    for step in schedule.iter().filter(|step| hosts(&mut step.fault.clone()).is_some()) {
-        let meets = |other: &&Step| {
+    for step in schedule.iter().filter(|step| stopped_hosts_mut(&mut step.fault.clone()).is_some()) {
+        let overlaps = |other: &&Step| {
             discriminant(&other.fault) == discriminant(&step.fault)
                 && step.at_ms < other.ends_ms()
                 && other.at_ms < step.ends_ms()
         };
-        match groups.iter_mut().find(|group| group.iter().all(meets)) {
+        match groups.iter_mut().find(|group| group.iter().all(overlaps)) {
             Some(group) => group.push(step),
             None => groups.push(vec![step]),
         }
@@ -51,7 +52,7 @@ fn groups(schedule: &Schedule) -> Vec<Vec<&Step>> {
 }
 
 #[deny(clippy::wildcard_enum_match_arm)]
-fn hosts(fault: &mut Fault) -> Option<&mut Vec<Target>> {
+fn stopped_hosts_mut(fault: &mut Fault) -> Option<&mut Vec<Target>> {
     match fault {
         Fault::Crash { hosts } | Fault::PowerLoss { hosts, .. } | Fault::Pause { hosts } => Some(hosts),
         Fault::Cut { .. }
@@ -70,20 +71,20 @@ fn hosts(fault: &mut Fault) -> Option<&mut Vec<Target>> {
     }
 }
 
-fn merged(schedule: &Schedule, groups: &[Vec<&Step>], [begins, ends]: Span) -> Schedule {
+fn merge_groups(schedule: &Schedule, groups: &[Vec<&Step>], [select_start, select_end]: MergeStrategy) -> Schedule {
     let mut schedule = schedule.clone();
     for group in groups {
-        let mut one = group[0].clone();
+        let mut merged_step = group[0].clone();
         for other in &group[1..] {
-            let ends_ms = ends(one.ends_ms(), other.ends_ms());
-            one.at_ms = begins(one.at_ms, other.at_ms);
-            one.lasts_ms = ends_ms - one.at_ms;
-            let all = hosts(&mut one.fault).expect("a group has only stops");
-            all.retain(|host| !other.fault.targets().contains(host));
-            all.extend_from_slice(other.fault.targets());
+            let ends_ms = select_end(merged_step.ends_ms(), other.ends_ms());
+            merged_step.at_ms = select_start(merged_step.at_ms, other.at_ms);
+            merged_step.lasts_ms = ends_ms - merged_step.at_ms;
+            let merged_hosts = stopped_hosts_mut(&mut merged_step.fault).expect("a group has only stops");
+            merged_hosts.retain(|host| !other.fault.targets().contains(host));
+            merged_hosts.extend_from_slice(other.fault.targets());
         }
         schedule.retain(|step| !group.contains(&step));
-        schedule.push(one);
+        schedule.push(merged_step);
     }
     schedule.sort_by_key(|step| (step.at_ms, step.id));
     schedule
@@ -99,11 +100,14 @@ mod tests {
     }
 
     #[test]
-    fn crashes_with_a_moment_in_common_become_one_and_others_stay() {
-        let later = crash(2, 450, 100, &["n3"]);
-        let schedule = vec![crash(0, 100, 300, &["n1"]), crash(1, 200, 300, &["n1", "n2"]), later.clone()];
+    fn merges_only_overlapping_crashes() {
+        let later_crash = crash(2, 450, 100, &["n3"]);
+        let schedule = vec![crash(0, 100, 300, &["n1"]), crash(1, 200, 300, &["n1", "n2"]), later_crash.clone()];
         let expected = [(200, 200), (200, 300), (100, 400)]
-            .map(|(at_ms, lasts_ms)| vec![crash(0, at_ms, lasts_ms, &["n1", "n2"]), later.clone()]);
-        assert_eq!(SPANS.map(|span| merged(&schedule, &groups(&schedule), span)), expected);
+            .map(|(at_ms, lasts_ms)| vec![crash(0, at_ms, lasts_ms, &["n1", "n2"]), later_crash.clone()]);
+        assert_eq!(
+            MERGE_STRATEGIES.map(|strategy| merge_groups(&schedule, &overlapping_groups(&schedule), strategy)),
+            expected
+        );
     }
 }

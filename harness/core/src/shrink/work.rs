@@ -10,20 +10,20 @@ pub const DEFAULT_LIMIT: u64 = 12_000_000;
 pub const THOROUGH_LIMIT: u64 = 30 * DEFAULT_LIMIT;
 
 /// The cost of setting up and checking a run. It also bounds the number of attempts.
-const PER_RUN: u64 = 2000;
+const COST_PER_RUN: u64 = 2000;
 
 /// The cost of sending or delivering a message.
-const PER_MESSAGE_EVENT: u64 = 4;
+const COST_PER_MESSAGE_EVENT: u64 = 4;
 
 /// The cost of recording and checking an event of the history.
-const PER_HISTORY_EVENT: u64 = 10;
+const COST_PER_HISTORY_EVENT: u64 = 10;
 
 /// Returns the cost of a run. The unit is the cost of advancing one idle host by one tick, which is a few microseconds in a release build.
-pub fn of(trial: &Trial) -> u64 {
+pub fn run_cost(trial: &Trial) -> u64 {
     let Trial { case, recording, .. } = trial;
     let ticks = u64::try_from(recording.simulated.as_millis()).unwrap_or(u64::MAX) / case.tick_ms.max(1);
-    PER_RUN
+    COST_PER_RUN
         + ticks * recording.record.hosts.len() as u64
-        + PER_MESSAGE_EVENT * recording.record.messages.len() as u64
-        + PER_HISTORY_EVENT * recording.history.events.len() as u64
+        + COST_PER_MESSAGE_EVENT * recording.record.messages.len() as u64
+        + COST_PER_HISTORY_EVENT * recording.history.events.len() as u64
 }

@@ -11,98 +11,104 @@ use turmoil::Sim;
 
 use super::Stuck;
 use super::hosts::Hosts;
-use super::leader::SeenLeaders;
-use super::shared_history::{Entry, SharedHistory};
+use super::leader::LeaderTracker;
+use super::shared_history::{ClientEvent, SharedHistory};
 use crate::plan::case::Case;
-use crate::plan::{AGAIN_MS, CLIENTS, Plan};
+use crate::plan::{CLIENTS, FINAL_READ_RETRY_MS, Plan};
 
 /// How long a client waits before it asks again for a final read.
-const AGAIN: Wait = Wait::from_millis(AGAIN_MS);
+const RETRY_DELAY: Wait = Wait::from_millis(FINAL_READ_RETRY_MS);
 
 /// A final read of a real server may take so many times the deadline: it may fetch thousands of elements one by one.
-const PATIENCE: u32 = 10;
+const FINAL_READ_TIMEOUT_FACTOR: u32 = 10;
 
 /// What the clients know of each node's progress.
 #[derive(Clone, Default)]
-pub(crate) struct Tally {
+pub(crate) struct ProgressTracker {
     progress: Arc<Mutex<BTreeMap<String, Progress>>>,
 }
 
 #[derive(Default)]
 struct Progress {
-    last_answer_ms: Option<u64>,
-    unanswered: Option<String>,
+    last_response_ms: Option<u64>,
+    final_read_error: Option<String>,
 }
 
-impl Tally {
-    fn answered(&self, node: &str) {
+impl ProgressTracker {
+    fn record_response(&self, node: &str) {
         let now_ms = u64::try_from(netsplit_runtime::net::message_log::now().as_millis()).unwrap_or(u64::MAX);
-        self.progress.lock().expect("the mutex is not poisoned").entry(node.to_owned()).or_default().last_answer_ms =
+        self.progress.lock().expect("the mutex is not poisoned").entry(node.to_owned()).or_default().last_response_ms =
             Some(now_ms);
     }
 
     /// Whether some final read of `node` was given up.
     fn is_stuck(&self, node: &str) -> bool {
         let progress = self.progress.lock().expect("the mutex is not poisoned");
-        progress.get(node).is_some_and(|progress| progress.unanswered.is_some())
+        progress.get(node).is_some_and(|progress| progress.final_read_error.is_some())
     }
 
-    fn gave_up(&self, node: &str, reason: String) {
+    fn record_abandoned_read(&self, node: &str, reason: String) {
         self.progress
             .lock()
             .expect("the mutex is not poisoned")
             .entry(node.to_owned())
             .or_default()
-            .unanswered
+            .final_read_error
             .get_or_insert(reason);
     }
 
     /// The nodes of `plan` that left a final read unanswered.
-    pub(crate) fn stuck(&self, plan: &Plan) -> Vec<Stuck> {
+    pub(crate) fn stuck_nodes(&self, plan: &Plan) -> Vec<Stuck> {
         let progress = self.progress.lock().expect("the mutex is not poisoned");
         plan.nodes
             .iter()
             .filter_map(|node| {
                 let progress = progress.get(node)?;
-                let reason = progress.unanswered.clone()?;
-                Some(Stuck { node: node.clone(), last_answer_ms: progress.last_answer_ms, reason })
+                let reason = progress.final_read_error.clone()?;
+                Some(Stuck { node: node.clone(), last_answer_ms: progress.last_response_ms, reason })
             })
             .collect()
     }
 }
 
 /// Starts all clients of `case` on their host.
-pub(crate) fn start(sim: &mut Sim<'_>, case: &Case, hosts: &Hosts, history_writer: &SharedHistory, tally: &Tally) {
+pub(crate) fn start(
+    sim: &mut Sim<'_>,
+    case: &Case,
+    hosts: &Hosts,
+    history_writer: &SharedHistory,
+    tracker: &ProgressTracker,
+) {
     let (net, programs) = (hosts.net(CLIENTS), hosts.programs());
     let (plan, workload, case) = (Arc::new(case.plan.clone()), case.workload, case.clone());
-    let (history_writer, tally) = (history_writer.clone(), tally.clone());
+    let (history_writer, tracker) = (history_writer.clone(), tracker.clone());
     let leaders = case.settings().infers_leader.then(|| hosts.seen_leaders.clone());
     sim.client(CLIENTS, async move {
-        let started = Instant::now();
+        let start_time = Instant::now();
         if let Some(programs) = &programs {
-            programs.await_all(&case, &net);
-            programs.watch_numbers(&case, &net);
+            programs.start_health_checks(&case, &net);
+            programs.start_polling_counters(&case, &net);
         }
         if let Some(leaders) = leaders.clone().filter(|_| case.system.leads) {
             tokio::task::spawn_local(leaders.watch(case.clone(), net.clone()));
         }
-        let mut running = Vec::new();
-        for number in 0..plan.scripts.len() {
-            let by_program = programs.as_ref().and_then(|programs| programs.client(&case, number, &net));
-            let caller = Caller {
-                client: by_program.unwrap_or_else(|| case.client(net.clone())),
+        let mut tasks = Vec::new();
+        for client_index in 0..plan.scripts.len() {
+            let program_client = programs.as_ref().and_then(|programs| programs.client(&case, client_index, &net));
+            let caller = ClientTask {
+                client: program_client.unwrap_or_else(|| case.client(net.clone())),
                 workload,
-                process: number as u64,
-                processes: plan.scripts.len() as u64,
+                process: client_index as u64,
+                client_count: plan.scripts.len() as u64,
                 history_writer: history_writer.clone(),
-                tally: tally.clone(),
-                started,
-                writers: leaders.clone().filter(|_| !case.system.leads),
-                may_wait: case.settings().may_miss_deadlines,
+                tracker: tracker.clone(),
+                start_time,
+                write_leaders: leaders.clone().filter(|_| !case.system.leads),
+                extends_timeout: case.settings().may_miss_deadlines,
             };
-            running.push(tokio::task::spawn_local(caller.live(plan.clone(), number)));
+            tasks.push(tokio::task::spawn_local(caller.run(plan.clone(), client_index)));
         }
-        for client in running {
+        for client in tasks {
             client.await?;
         }
         Ok(())
@@ -110,42 +116,42 @@ pub(crate) fn start(sim: &mut Sim<'_>, case: &Case, hosts: &Hosts, history_write
 }
 
 /// One client.
-struct Caller {
+struct ClientTask {
     client: Box<dyn Client>,
     workload: &'static Workload,
     process: u64,
-    processes: u64,
+    client_count: u64,
     history_writer: SharedHistory,
-    tally: Tally,
-    started: Instant,
+    tracker: ProgressTracker,
+    start_time: Instant,
     /// Learns who acknowledges writes, where nodes do not say who leads.
-    writers: Option<SeenLeaders>,
+    write_leaders: Option<LeaderTracker>,
     /// Whether it waits longer for a final read that took too long.
-    may_wait: bool,
+    extends_timeout: bool,
 }
 
-impl Caller {
-    async fn live(mut self, plan: Arc<Plan>, number: usize) {
-        self.set_up(&plan, number).await;
-        self.main_phase(&plan, &plan.scripts[number]).await;
-        sleep_until(self.at(plan.settled_ms())).await;
+impl ClientTask {
+    async fn run(mut self, plan: Arc<Plan>, client_index: usize) {
+        self.set_up(&plan, client_index).await;
+        self.main_phase(&plan, &plan.scripts[client_index]).await;
+        sleep_until(self.instant_at(plan.settled_ms())).await;
         self.client.stop_failover();
-        self.final_reads(&plan, number).await;
+        self.final_reads(&plan, client_index).await;
     }
 
-    fn at(&self, ms: u64) -> Instant {
-        self.started + Duration::from_millis(ms)
+    fn instant_at(&self, ms: u64) -> Instant {
+        self.start_time + Duration::from_millis(ms)
     }
 
     /// This client's share of the set-up, each operation repeated until it is answered or the main phase begins.
-    async fn set_up(&mut self, plan: &Plan, number: usize) {
-        for (at, op) in plan.setup.iter().enumerate().skip(number).step_by(plan.scripts.len()) {
-            let mut nodes = plan.nodes.iter().cycle().skip(at);
+    async fn set_up(&mut self, plan: &Plan, client_index: usize) {
+        for (op_index, op) in plan.setup.iter().enumerate().skip(client_index).step_by(plan.scripts.len()) {
+            let mut nodes = plan.nodes.iter().cycle().skip(op_index);
             while let Some(node) = nodes.next()
-                && Instant::now() + AGAIN < self.at(plan.start_ms)
+                && Instant::now() + RETRY_DELAY < self.instant_at(plan.start_ms)
                 && self.invoke(&node.as_str().into(), op).await.is_err()
             {
-                sleep(AGAIN).await;
+                sleep(RETRY_DELAY).await;
             }
         }
     }
@@ -155,8 +161,8 @@ impl Caller {
         let nodes: BTreeMap<&str, Arc<str>> =
             plan.nodes.iter().map(|node| (node.as_str(), node.as_str().into())).collect();
         for planned in script {
-            sleep_until(self.at(planned.at_ms)).await;
-            if Instant::now() >= self.at(plan.length_ms) {
+            sleep_until(self.instant_at(planned.at_ms)).await;
+            if Instant::now() >= self.instant_at(plan.length_ms) {
                 return;
             }
             if !self.client.prepare(&planned.op).await {
@@ -171,22 +177,22 @@ impl Caller {
     ///
     /// Many reads take longer than that, and even one whose turn comes late is tried twice: the first time it may go to a connection
     /// that ended with the node's former life, and nobody said so.
-    async fn final_reads(&mut self, plan: &Plan, number: usize) {
-        let end = self.at(plan.settled_ms() + plan.recovery_ms);
+    async fn final_reads(&mut self, plan: &Plan, client_index: usize) {
+        let recovery_deadline = self.instant_at(plan.settled_ms() + plan.recovery_ms);
         let reads = plan.finale_nodes.iter().flat_map(|node| plan.finale.iter().map(move |op| (node, op)));
-        for (node, op) in reads.skip(number).step_by(plan.scripts.len()) {
+        for (node, op) in reads.skip(client_index).step_by(plan.scripts.len()) {
             let node: Arc<str> = node.as_str().into();
-            let mut is_second = false;
+            let mut is_retry = false;
             while let Err(reason) = self.invoke(&node, op).await {
-                if Instant::now() + AGAIN >= end && (is_second || self.tally.is_stuck(&node)) {
-                    self.tally.gave_up(&node, reason);
+                if Instant::now() + RETRY_DELAY >= recovery_deadline && (is_retry || self.tracker.is_stuck(&node)) {
+                    self.tracker.record_abandoned_read(&node, reason);
                     break;
                 }
-                is_second = true;
-                if self.may_wait {
-                    self.client.wait_longer(Duration::from_millis(plan.deadline_ms) * PATIENCE);
+                is_retry = true;
+                if self.extends_timeout {
+                    self.client.wait_longer(Duration::from_millis(plan.deadline_ms) * FINAL_READ_TIMEOUT_FACTOR);
                 }
-                sleep(AGAIN).await;
+                sleep(RETRY_DELAY).await;
             }
         }
     }
@@ -195,30 +201,39 @@ impl Caller {
     async fn invoke(&mut self, node: &Arc<str>, op: &Op) -> Result<(), String> {
         let f: Arc<str> = op.f.as_str().into();
         let invocation = self.history_writer.next_index();
-        self.write(node, &f, op, Kind::Invoke, op.value(), None);
+        self.record_event(node, &f, op, Kind::Invoke, op.value(), None);
         let result = self.client.invoke(node, op).await;
-        let ended_at = self.client.ended_at().inspect(|other| self.history_writer.move_to(invocation, other));
-        let node = ended_at.as_ref().unwrap_or(node);
+        let responder =
+            self.client.ended_at().inspect(|other| self.history_writer.set_invocation_node(invocation, other));
+        let node = responder.as_ref().unwrap_or(node);
         let error = result.as_ref().err().map(ToString::to_string);
         match outcome(&result, (self.workload.pure)(op)) {
             Outcome::Ok(value) => {
-                self.tally.answered(node);
-                if let Some(writers) = self.writers.as_ref().filter(|_| !(self.workload.pure)(op)) {
-                    writers.name(std::slice::from_ref(node));
+                self.tracker.record_response(node);
+                if let Some(writers) = self.write_leaders.as_ref().filter(|_| !(self.workload.pure)(op)) {
+                    writers.observe(std::slice::from_ref(node));
                 }
-                self.write(node, &f, op, Kind::Ok, value.clone(), None);
+                self.record_event(node, &f, op, Kind::Ok, value.clone(), None);
             }
-            Outcome::Fail => self.write(node, &f, op, Kind::Fail, op.value(), error.clone()),
+            Outcome::Fail => self.record_event(node, &f, op, Kind::Fail, op.value(), error.clone()),
             Outcome::Info => {
-                self.write(node, &f, op, Kind::Info, op.value(), error.clone());
-                self.process += self.processes;
+                self.record_event(node, &f, op, Kind::Info, op.value(), error.clone());
+                self.process += self.client_count;
             }
         }
         error.map_or(Ok(()), Err)
     }
 
-    fn write(&self, node: &Arc<str>, f: &Arc<str>, op: &Op, kind: Kind, value: Value, error: Option<String>) {
+    fn record_event(&self, node: &Arc<str>, f: &Arc<str>, op: &Op, kind: Kind, value: Value, error: Option<String>) {
         let process = self.process;
-        self.history_writer.client(Entry { process, node, kind, f, key: op.key_value(), value, error });
+        self.history_writer.record_client_event(ClientEvent {
+            process,
+            node,
+            kind,
+            f,
+            key: op.key_value(),
+            value,
+            error,
+        });
     }
 }

@@ -19,19 +19,19 @@ use turmoil::{Builder, Sim};
 
 use crate::recording::Panicked;
 use crate::registry::{Registry, Unknown};
-use crate::simulate::drive::{Agenda, do_faults};
+use crate::simulate::drive::{FaultQueue, apply_due_faults};
 use crate::simulate::panics;
-use crate::simulate::shared_history::{Entry, SharedHistory};
+use crate::simulate::shared_history::{ClientEvent, SharedHistory};
 
 /// The families of faults that turmoil itself can do.
-const FAMILIES: &[&str] = &["none", "partition", "one-way", "flapping", "crash"];
+const SUPPORTED_FAMILIES: &[&str] = &["none", "partition", "one-way", "flapping", "crash"];
 
 /// The longest that clients may take after the main phase, in simulated time.
-const MOST_AFTER: Duration = Duration::from_mins(5);
+const MAX_CLIENT_OVERRUN: Duration = Duration::from_mins(5);
 
 /// What is done to a simulation.
 #[derive(Clone, Copy, Debug)]
-pub struct Trouble<'a> {
+pub struct FaultConfig<'a> {
     /// The hosts that faults can aim at, by the names that the simulation has them under.
     pub hosts: &'a [&'a str],
     /// Where the faults come from: names joined by commas.
@@ -42,18 +42,18 @@ pub struct Trouble<'a> {
 
 /// Why a simulation is not driven.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum NotDriven {
+pub enum DriveError {
     /// No nemesis has that name.
     #[error(transparent)]
     Unknown(#[from] Unknown),
     /// It draws what can't be done.
-    #[error("nemesis `{0}` is not supported in your own simulation. Use one of these: {list}", list = FAMILIES.join(", "))]
+    #[error("nemesis `{0}` is not supported in your own simulation. Use one of these: {list}", list = SUPPORTED_FAMILIES.join(", "))]
     Refused(&'static str),
 }
 
 /// What a simulation left behind.
 #[derive(Clone, Debug)]
-pub struct Driven {
+pub struct DriveOutcome {
     /// What the clients saw, and what the nemesis did.
     pub history: History,
     /// Simulated time from start to end.
@@ -67,32 +67,35 @@ pub struct Driven {
 /// [`crate::plan::CLIENTS`], so that cuts know them.
 pub fn drive(
     seed: u64,
-    trouble: &Trouble<'_>,
+    config: &FaultConfig<'_>,
     registry: &Registry,
     set_up: impl FnOnce(Builder, HistoryWriter) -> Sim<'static>,
-) -> Result<Driven, NotDriven> {
+) -> Result<DriveOutcome, DriveError> {
     let cluster =
-        Cluster { nodes: trouble.hosts.iter().map(|&host| host.to_owned()).collect(), redis: None, leads: false };
-    let schedule = schedule(seed, trouble, &cluster, registry)?;
-    let scribe = HistoryWriter::default();
-    let history_writer = scribe.history_writer.clone();
-    let ended = panics::caught(|| {
+        Cluster { nodes: config.hosts.iter().map(|&host| host.to_owned()).collect(), redis: None, leads: false };
+    let schedule = build_schedule(seed, config, &cluster, registry)?;
+    let writer = HistoryWriter::default();
+    let history_writer = writer.history_writer.clone();
+    let result = panics::catch(|| {
         let mut builder = Builder::new();
-        builder.epoch(SystemTime::UNIX_EPOCH).rng_seed(seed).simulation_duration(trouble.length + 2 * MOST_AFTER);
-        let mut sim = set_up(builder, scribe);
-        let bare = Bare(LinkConditions::perfect(seed));
-        let mut injector = Injector::new(cluster, BTreeMap::new(), bare, FaultImpacts::default());
-        let length_ms = u64::try_from(trouble.length.as_millis()).unwrap_or(u64::MAX);
-        let mut agenda = Agenda::of(&schedule, length_ms);
+        builder
+            .epoch(SystemTime::UNIX_EPOCH)
+            .rng_seed(seed)
+            .simulation_duration(config.length + 2 * MAX_CLIENT_OVERRUN);
+        let mut sim = set_up(builder, writer);
+        let machines = BareMachines(LinkConditions::perfect(seed));
+        let mut injector = Injector::new(cluster, BTreeMap::new(), machines, FaultImpacts::default());
+        let length_ms = u64::try_from(config.length.as_millis()).unwrap_or(u64::MAX);
+        let mut fault_queue = FaultQueue::new(&schedule, length_ms);
         loop {
             let now_ms = u64::try_from(sim.elapsed().as_millis()).unwrap_or(u64::MAX);
-            do_faults(&mut sim, &mut agenda, now_ms, &mut injector, &history_writer);
-            let stepped = sim.step();
-            panics::none_yet()?;
-            match stepped {
+            apply_due_faults(&mut sim, &mut fault_queue, now_ms, &mut injector, &history_writer);
+            let step_result = sim.step();
+            panics::check_no_panic()?;
+            match step_result {
                 Ok(true) => return Ok(sim.elapsed()),
-                Ok(false) if sim.elapsed() > trouble.length + MOST_AFTER => {
-                    return Err(format!("the clients did not end within {MOST_AFTER:?} after the faults"));
+                Ok(false) if sim.elapsed() > config.length + MAX_CLIENT_OVERRUN => {
+                    return Err(format!("the clients did not end within {MAX_CLIENT_OVERRUN:?} after the faults"));
                 }
                 Ok(false) => {}
                 Err(error) => return Err(format!("the simulation ended: {error}")),
@@ -100,29 +103,34 @@ pub fn drive(
         }
     });
     let history = history_writer.take();
-    let last = history.events.last().map_or(Duration::ZERO, |event| event.time);
-    Ok(match ended {
-        Ok(simulated) => Driven { history, simulated, panicked: None },
-        Err(panicked) => Driven { history, simulated: last, panicked: Some(panicked) },
+    let last_event_time = history.events.last().map_or(Duration::ZERO, |event| event.time);
+    Ok(match result {
+        Ok(simulated) => DriveOutcome { history, simulated, panicked: None },
+        Err(panicked) => DriveOutcome { history, simulated: last_event_time, panicked: Some(panicked) },
     })
 }
 
-fn schedule(seed: u64, trouble: &Trouble<'_>, cluster: &Cluster, registry: &Registry) -> Result<Schedule, NotDriven> {
-    let nemeses = registry.nemeses_named(trouble.nemesis)?;
-    let refused = nemeses.iter().find(|nemesis| {
-        nemesis.families.is_empty() || nemesis.families.iter().any(|family| !FAMILIES.contains(family))
+fn build_schedule(
+    seed: u64,
+    config: &FaultConfig<'_>,
+    cluster: &Cluster,
+    registry: &Registry,
+) -> Result<Schedule, DriveError> {
+    let nemeses = registry.nemeses_named(config.nemesis)?;
+    let unsupported = nemeses.iter().find(|nemesis| {
+        nemesis.families.is_empty() || nemesis.families.iter().any(|family| !SUPPORTED_FAMILIES.contains(family))
     });
-    if let Some(nemesis) = refused {
-        return Err(NotDriven::Refused(nemesis.name));
+    if let Some(nemesis) = unsupported {
+        return Err(DriveError::Refused(nemesis.name));
     }
     let nemeses: Vec<_> = nemeses.into_iter().map(|nemesis| (nemesis, 1000)).collect();
-    Ok(crate::plan::faults::schedule(seed, &nemeses, cluster, trouble.length, None))
+    Ok(crate::plan::faults::generate_schedule(seed, &nemeses, cluster, config.length, None))
 }
 
 /// Machines of which nothing is known but their names.
-struct Bare(LinkConditions);
+struct BareMachines(LinkConditions);
 
-impl Machines for Bare {
+impl Machines for BareMachines {
     fn machine(&self, _host: &str) -> Option<&Machine> {
         None
     }
@@ -154,23 +162,23 @@ pub type Scribe = HistoryWriter;
 #[derive(Clone, Default)]
 pub struct HistoryWriter {
     history_writer: SharedHistory,
-    processes: Rc<Cell<u64>>,
+    process_count: Rc<Cell<u64>>,
 }
 
 impl HistoryWriter {
     /// A client, which asks one thing at a time.
     pub fn client(&self) -> Client {
-        Client { scribe: self.clone(), process: self.next_process() }
+        Client { writer: self.clone(), process: self.next_process() }
     }
 
     fn next_process(&self) -> u64 {
-        self.processes.replace(self.processes.get() + 1)
+        self.process_count.replace(self.process_count.get() + 1)
     }
 }
 
 /// A client whose operations are written down.
 pub struct Client {
-    scribe: HistoryWriter,
+    writer: HistoryWriter,
     process: u64,
 }
 
@@ -183,8 +191,8 @@ impl Client {
         call: impl Future<Output = Result<Value, CallError>>,
     ) -> Result<Value, CallError> {
         let (host, f): (Arc<str>, Arc<str>) = (host.into(), op.f.as_str().into());
-        let note = |process, kind, value, error| {
-            self.scribe.history_writer.client(Entry {
+        let record = |process, kind, value, error| {
+            self.writer.history_writer.record_client_event(ClientEvent {
                 process,
                 node: &host,
                 kind,
@@ -194,16 +202,16 @@ impl Client {
                 error,
             });
         };
-        note(self.process, Kind::Invoke, op.value(), None);
+        record(self.process, Kind::Invoke, op.value(), None);
         let result = call.await;
         let error = result.as_ref().err().map(ToString::to_string);
         match outcome(&result, false) {
-            Outcome::Ok(value) => note(self.process, Kind::Ok, value.clone(), None),
-            Outcome::Fail => note(self.process, Kind::Fail, op.value(), error),
+            Outcome::Ok(value) => record(self.process, Kind::Ok, value.clone(), None),
+            Outcome::Fail => record(self.process, Kind::Fail, op.value(), error),
             Outcome::Info => {
-                note(self.process, Kind::Info, op.value(), error);
+                record(self.process, Kind::Info, op.value(), error);
                 // It may take effect at any time: this process never asks again.
-                self.process = self.scribe.next_process();
+                self.process = self.writer.next_process();
             }
         }
         result

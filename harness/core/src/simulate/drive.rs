@@ -17,15 +17,15 @@ use crate::plan::Plan;
 
 /// What happens to a step of the schedule, in the order in which simultaneous ones are done: what heals goes first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Moment {
+pub(crate) enum Transition {
     /// It is undone, for good or until its next pulse.
-    Heals,
+    Heal,
     /// It is over.
-    Ends,
+    End,
     /// It is aimed.
-    Begins,
+    Begin,
     /// It is done.
-    TakesEffect,
+    Apply,
 }
 
 /// Runs to the end; an `Err` says why there was none.
@@ -37,36 +37,36 @@ pub(super) fn drive(
     supervisor: &Supervisor,
     history_writer: &SharedHistory,
 ) -> Result<Duration, String> {
-    let mut dying: Vec<&String> = plan.dead.iter().collect();
-    let mut agenda = Agenda::of(&plan.schedule, plan.length_ms);
+    let mut nodes_to_kill: Vec<&String> = plan.dead.iter().collect();
+    let mut fault_queue = FaultQueue::new(&plan.schedule, plan.length_ms);
     let mut oversized = OversizedResults::default();
     loop {
         let now_ms = u64::try_from(sim.elapsed().as_millis()).unwrap_or(u64::MAX);
-        log::between_steps(sim.elapsed());
+        log::set_time_between_steps(sim.elapsed());
         for exit in supervisor.new_exits() {
-            history_writer.exit(sim.elapsed(), &exit);
-            injector.exited(sim, &exit.host);
+            history_writer.record_exit(sim.elapsed(), &exit);
+            injector.mark_exited(sim, &exit.host);
         }
-        for host in supervisor.due(now_ms) {
+        for host in supervisor.take_due_restarts(now_ms) {
             injector.revive(sim, &host);
         }
-        do_faults(sim, &mut agenda, now_ms, &mut injector, history_writer);
+        apply_due_faults(sim, &mut fault_queue, now_ms, &mut injector, history_writer);
         if now_ms >= plan.length_ms {
-            for node in std::mem::take(&mut dying) {
-                history_writer.death(sim.elapsed(), node);
-                injector.bury(sim, node);
+            for node in std::mem::take(&mut nodes_to_kill) {
+                history_writer.record_death(sim.elapsed(), node);
+                injector.kill_permanently(sim, node);
             }
         }
-        let ended = sim.step().map_err(|error| format!("the simulation ended: {error}"))?;
-        panics::none_yet()?;
+        let is_finished = sim.step().map_err(|error| format!("the simulation ended: {error}"))?;
+        panics::check_no_panic()?;
         if let Some(programs) = programs {
-            log::between_steps(sim.elapsed());
+            log::set_time_between_steps(sim.elapsed());
             if let Err((node, excess)) = history_writer.with_events(|events| oversized.count(events)) {
-                programs.exceeded(&node, excess);
+                programs.fail_on_limit(&node, excess);
             }
-            programs.go_on(sim.elapsed())?;
+            programs.advance_to(sim.elapsed())?;
         }
-        if ended {
+        if is_finished {
             return Ok(sim.elapsed());
         }
         if now_ms > plan.latest_end_ms() {
@@ -76,83 +76,86 @@ pub(super) fn drive(
 }
 
 /// Does what is due by now.
-pub(crate) fn do_faults(
+pub(crate) fn apply_due_faults(
     sim: &mut Sim<'_>,
-    agenda: &mut Agenda<'_>,
+    fault_queue: &mut FaultQueue<'_>,
     now_ms: u64,
     injector: &mut Injector<impl Machines>,
     history_writer: &SharedHistory,
 ) {
-    while let Some(Item { moment, step, by_ms }) = agenda.next_by(now_ms) {
-        let is_time = match moment {
+    while let Some(FaultEvent { transition, step, deadline_ms }) = fault_queue.pop_due(now_ms) {
+        let is_ready = match transition {
             // Whom it hits is known since it began, in this very moment.
-            Moment::TakesEffect => injector.has_begun(step),
-            _ => injector.meets_a_sync(step),
+            Transition::Apply => injector.has_begun(step),
+            _ => injector.is_trigger_met(step),
         };
-        if now_ms < by_ms && !is_time {
-            agenda.put(now_ms + 1, Item { moment, step, by_ms });
+        if now_ms < deadline_ms && !is_ready {
+            fault_queue.push(now_ms + 1, FaultEvent { transition, step, deadline_ms });
             continue;
         }
-        match moment {
-            Moment::Begins => {
-                let hosts = injector.aim(step, now_ms);
+        match transition {
+            Transition::Begin => {
+                let hosts = injector.resolve_targets(step, now_ms);
                 tracing::info!("nemesis: {}", step.fault.describe(&hosts));
-                history_writer.fault(sim.elapsed(), step, &hosts, true);
+                history_writer.record_fault(sim.elapsed(), step, &hosts, true);
             }
-            Moment::TakesEffect => injector.begin(sim, step),
-            Moment::Heals => injector.heal(sim, step),
-            Moment::Ends => {
-                let hosts = injector.aimed(step);
+            Transition::Apply => injector.begin(sim, step),
+            Transition::Heal => injector.heal(sim, step),
+            Transition::End => {
+                let hosts = injector.resolved_targets(step);
                 tracing::info!("nemesis: healed {}", step.fault.describe(&hosts));
-                history_writer.fault(sim.elapsed(), step, &hosts, false);
+                history_writer.record_fault(sim.elapsed(), step, &hosts, false);
             }
         }
     }
-    if agenda.aims_at_messages {
-        injector.look_again();
+    if fault_queue.targets_messages {
+        injector.clear_in_flight();
     }
 }
 
-/// Something that happens to a step of the schedule: at `by_ms` at the latest, and before that in the middle of a sync.
+/// Something that happens to a step of the schedule: at `deadline_ms` at the latest, and before that in the middle of a
+/// sync.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Item<'p> {
-    moment: Moment,
+pub(crate) struct FaultEvent<'p> {
+    transition: Transition,
     step: &'p Step,
-    by_ms: u64,
+    deadline_ms: u64,
 }
 
 /// Everything that has yet to happen to the steps of a schedule, in the order of its time.
 #[derive(Debug)]
-pub(crate) struct Agenda<'p> {
-    items: BTreeMap<(u64, Moment, u32), Item<'p>>,
+pub(crate) struct FaultQueue<'p> {
+    events: BTreeMap<(u64, Transition, u32), FaultEvent<'p>>,
     /// Whether some step aims at an end of a message that is under way.
-    aims_at_messages: bool,
+    targets_messages: bool,
 }
 
-impl<'p> Agenda<'p> {
+impl<'p> FaultQueue<'p> {
     /// All that happens; all has ended when the main phase has.
-    pub(crate) fn of(schedule: &'p [Step], length_ms: u64) -> Agenda<'p> {
-        let aims_at_messages = schedule.iter().flat_map(|step| step.fault.targets()).any(Target::is_of_message);
-        let mut agenda = Agenda { items: BTreeMap::new(), aims_at_messages };
+    pub(crate) fn new(schedule: &'p [Step], length_ms: u64) -> FaultQueue<'p> {
+        let targets_messages = schedule.iter().flat_map(|step| step.fault.targets()).any(Target::is_message_endpoint);
+        let mut fault_queue = FaultQueue { events: BTreeMap::new(), targets_messages };
         for step in schedule.iter().filter(|step| step.at_ms < length_ms) {
-            let late_ms = step.begins_by_ms(length_ms) - step.at_ms;
-            let mut put = |at_ms, moment, late_ms| agenda.put(at_ms, Item { moment, step, by_ms: at_ms + late_ms });
-            put(step.at_ms, Moment::Begins, late_ms);
+            let max_delay_ms = step.latest_start_ms(length_ms) - step.at_ms;
+            let mut enqueue = |at_ms, transition, max_delay_ms| {
+                fault_queue.push(at_ms, FaultEvent { transition, step, deadline_ms: at_ms + max_delay_ms })
+            };
+            enqueue(step.at_ms, Transition::Begin, max_delay_ms);
             for (from_ms, to_ms) in step.pulses(length_ms) {
-                put(from_ms, Moment::TakesEffect, if from_ms == step.at_ms { late_ms } else { 0 });
-                put(to_ms, Moment::Heals, 0);
+                enqueue(from_ms, Transition::Apply, if from_ms == step.at_ms { max_delay_ms } else { 0 });
+                enqueue(to_ms, Transition::Heal, 0);
             }
-            put(step.ends_ms().clamp(step.at_ms + 1, length_ms), Moment::Ends, 0);
+            enqueue(step.ends_ms().clamp(step.at_ms + 1, length_ms), Transition::End, 0);
         }
-        agenda
+        fault_queue
     }
 
-    fn put(&mut self, at_ms: u64, item: Item<'p>) {
-        self.items.insert((at_ms, item.moment, item.step.id), item);
+    fn push(&mut self, at_ms: u64, event: FaultEvent<'p>) {
+        self.events.insert((at_ms, event.transition, event.step.id), event);
     }
 
-    fn next_by(&mut self, now_ms: u64) -> Option<Item<'p>> {
-        let first = self.items.first_entry().filter(|first| first.key().0 <= now_ms)?;
+    fn pop_due(&mut self, now_ms: u64) -> Option<FaultEvent<'p>> {
+        let first = self.events.first_entry().filter(|first| first.key().0 <= now_ms)?;
         Some(first.remove())
     }
 }

@@ -10,16 +10,16 @@ use netsplit_runtime::net::Net;
 use netsplit_runtime::net::conditions::LinkConditions;
 use netsplit_runtime::net::message_log::Recorder;
 use netsplit_runtime::node::clock::{Clock, START};
-use netsplit_runtime::node::dice::dice;
-use netsplit_runtime::node::disk::{SimulatedDisk, Trouble};
+use netsplit_runtime::node::dice::labeled_rng;
+use netsplit_runtime::node::disk::{DiskFault, SimulatedDisk};
 use netsplit_runtime::node::monitor::InvariantMonitor;
 use netsplit_runtime::node::pause::PauseGate;
 use netsplit_runtime::node::{Node, REDIS};
 use netsplit_runtime::redis::host;
 use turmoil::Sim;
 
-use super::NoRun;
-use super::leader::SeenLeaders;
+use super::SimulationError;
+use super::leader::LeaderTracker;
 use super::processes::Programs;
 use super::supervisor::Supervisor;
 use crate::plan::case::Case;
@@ -40,7 +40,7 @@ pub(crate) struct Hosts {
     /// What runs on the hosts that have real programs.
     programs: Option<Programs>,
     /// Who of these leads.
-    pub(super) seen_leaders: SeenLeaders,
+    pub(super) seen_leaders: LeaderTracker,
 }
 
 impl Hosts {
@@ -50,12 +50,12 @@ impl Hosts {
         redis: Redis,
         supervisor: Supervisor,
         monitor: InvariantMonitor,
-    ) -> Result<Hosts, NoRun> {
+    ) -> Result<Hosts, SimulationError> {
         let machine = |host: &String| Machine {
-            disk: SimulatedDisk::with_syncs_of(case.sync_takes(host)),
+            disk: SimulatedDisk::with_sync_latency(case.sync_latency(host)),
             // the clocks of programs are set between two steps
-            clock: Clock::reading(|| START + log::now()),
-            pause_gate: PauseGate::of(host),
+            clock: Clock::from_time_source(|| START + log::now()),
+            pause_gate: PauseGate::for_host(host),
             threads: Threads::default(),
         };
         let mut machines: BTreeMap<String, Machine> =
@@ -63,7 +63,7 @@ impl Hosts {
         if let Some(machine) = machines.get_mut(REDIS) {
             machine.disk = redis.disk.clone();
         }
-        let programs = Programs::of(case, &machines)?;
+        let programs = Programs::new(case, &machines)?;
         let link_conditions = LinkConditions::perfect(case.seed);
         Ok(Hosts {
             machines,
@@ -73,7 +73,7 @@ impl Hosts {
             monitor,
             supervisor,
             programs,
-            seen_leaders: SeenLeaders::default(),
+            seen_leaders: LeaderTracker::default(),
         })
     }
 
@@ -85,15 +85,15 @@ impl Hosts {
     /// Registers every host with the simulation, which starts it now and after every crash.
     pub(crate) fn start(&self, sim: &mut Sim<'_>, case: &Case) {
         let system = case.system;
-        if let Some((programs, number)) = self.program(REDIS) {
-            self.start_program(sim, programs, number, REDIS);
+        if let Some((programs, node_index)) = self.program(REDIS) {
+            self.start_program(sim, programs, node_index, REDIS);
         } else if let Some(fsync) = system.redis {
             let (net, redis, gate) = (self.net(REDIS), self.redis.clone(), self.machines[REDIS].pause_gate.clone());
             let (supervisor, monitor) = (self.supervisor.clone(), self.monitor.clone());
             sim.host(REDIS, move || {
                 let (net, redis, monitor) = (net.clone(), redis.clone(), monitor.clone());
                 let process = Box::pin(async move { host::serve(net, redis.start(&monitor)?, fsync).await });
-                supervisor.clone().watch(REDIS.to_owned(), gate.clone(), process)
+                supervisor.clone().supervise(REDIS.to_owned(), gate.clone(), process)
             });
         }
         if let Some(protocol) = case.deployment().message_protocol() {
@@ -101,18 +101,18 @@ impl Hosts {
         }
         for name in &case.nodes {
             match self.program(name) {
-                Some((programs, number)) => self.start_program(sim, programs, number, name),
+                Some((programs, node_index)) => self.start_program(sim, programs, node_index, name),
                 None => self.start_node(sim, case, name),
             }
         }
     }
 
-    fn start_program(&self, sim: &mut Sim<'_>, programs: &Programs, number: usize, name: &str) {
+    fn start_program(&self, sim: &mut Sim<'_>, programs: &Programs, node_index: usize, name: &str) {
         let (programs, net, gate) = (programs.clone(), self.net(name), self.machines[name].pause_gate.clone());
         let (supervisor, name) = (self.supervisor.clone(), name.to_owned());
         sim.host(name.clone(), move || {
-            let process = Box::pin(programs.clone().live(number, net.clone()));
-            supervisor.clone().watch(name.clone(), gate.clone(), process)
+            let process = Box::pin(programs.clone().run_node(node_index, net.clone()));
+            supervisor.clone().supervise(name.clone(), gate.clone(), process)
         });
     }
 
@@ -133,52 +133,52 @@ impl Hosts {
         let peers: Vec<Arc<str>> =
             case.nodes.iter().filter(|peer| *peer != name).map(|peer| peer.as_str().into()).collect();
         let (net, monitor, machine) = (self.net(name), self.monitor.clone(), self.machines[name].clone());
-        let (seed, system, lives) = (case.seed, case.system, Cell::new(0_u64));
+        let (seed, system, incarnations) = (case.seed, case.system, Cell::new(0_u64));
         let supervisor = self.supervisor.clone();
         sim.host(name, move || {
-            let life = lives.replace(lives.get() + 1);
+            let incarnation = incarnations.replace(incarnations.get() + 1);
             let node = Node {
                 id: id.clone(),
                 peers: peers.clone(),
                 cookie: COOKIE.into(),
-                rng: dice(seed, &format!("node {id} life {life}")),
+                rng: labeled_rng(seed, &format!("node {id} life {incarnation}")),
                 disk: machine.disk.disk(),
                 clock: machine.clock.clone(),
                 net: net.clone(),
                 board: monitor.clone(),
             };
-            monitor.ended(&id);
-            supervisor.clone().watch(id.to_string(), machine.pause_gate.clone(), (system.start)(node))
+            monitor.record_process_reset(&id);
+            supervisor.clone().supervise(id.to_string(), machine.pause_gate.clone(), (system.start)(node))
         });
     }
 }
 
 impl Machines for Hosts {
     fn crashed(&mut self, host: &str) {
-        if let Some((programs, number)) = self.program(host) {
-            programs.kill(number);
+        if let Some((programs, node_index)) = self.program(host) {
+            programs.kill(node_index);
         } else {
-            self.monitor.ended(&host.into());
+            self.monitor.record_process_reset(&host.into());
         }
     }
 
     fn lost_power(&mut self, host: &str, torn_permille: u16) -> u64 {
-        if let Some((programs, number)) = self.program(host) {
-            return programs.lose_power(number, torn_permille);
+        if let Some((programs, node_index)) = self.program(host) {
+            return programs.lose_power(node_index, torn_permille);
         }
-        let Some(Machine { disk: platter, .. }) = self.machines.get(host) else { return 0 };
-        let before = platter.present_trouble();
-        platter.trouble(Trouble { torn_permille, ..before });
-        let lost_bytes = platter.lose_unsynced() as u64;
-        platter.trouble(before);
+        let Some(Machine { disk, .. }) = self.machines.get(host) else { return 0 };
+        let previous_fault = disk.current_fault();
+        disk.set_fault(DiskFault { torn_permille, ..previous_fault });
+        let lost_bytes = disk.lose_unsynced() as u64;
+        disk.set_fault(previous_fault);
         lost_bytes
     }
 
     fn forgot(&mut self, host: &str) -> u64 {
-        if let Some((programs, number)) = self.program(host) {
-            return programs.forget(number);
+        if let Some((programs, node_index)) = self.program(host) {
+            return programs.wipe_disk(node_index);
         }
-        self.machines.get(host).map_or(0, |machine| machine.disk.forget() as u64)
+        self.machines.get(host).map_or(0, |machine| machine.disk.wipe() as u64)
     }
 
     fn machine(&self, host: &str) -> Option<&Machine> {
@@ -186,8 +186,8 @@ impl Machines for Hosts {
     }
 
     fn flip_bit(&mut self, host: &str, at_permille: u16, bit: u8) -> bool {
-        if let Some((programs, number)) = self.program(host) {
-            return programs.flip_bit(number, at_permille, bit);
+        if let Some((programs, node_index)) = self.program(host) {
+            return programs.flip_bit(node_index, at_permille, bit);
         }
         self.machines.get(host).is_some_and(|machine| machine.disk.flip_bit(at_permille, bit))
     }
@@ -200,7 +200,7 @@ impl Machines for Hosts {
 
     fn widened(&mut self, from: &str, to: &str, delay: Duration) {
         if let Some(programs) = &self.programs {
-            programs.widen(from, to, delay);
+            programs.flush_throttled_link(from, to, delay);
         }
     }
 
@@ -209,6 +209,6 @@ impl Machines for Hosts {
     }
 
     fn leader(&self) -> Option<String> {
-        self.monitor.leader().map(|leader| leader.to_string()).or_else(|| self.seen_leaders.likeliest())
+        self.monitor.leader().map(|leader| leader.to_string()).or_else(|| self.seen_leaders.likely_leader())
     }
 }

@@ -40,62 +40,63 @@ use turmoil::Sim;
 
 use crate::plan::case::Case;
 use crate::plan::{CLIENTS, Plan};
-pub use crate::recording::{EarlyEnd, error_kinds, log, mistakes};
+pub use crate::recording::{EarlyEnd, error_kinds, log, node_errors};
 pub use crate::recording::{Exit, Panicked, Recording, Stuck};
 use crate::simulate::redis_kind::Redis;
-use clients::Tally;
+use clients::ProgressTracker;
 use hosts::Hosts;
-pub use processes::NoPrograms;
+pub use processes::ProgramError;
 pub use processes::{probe_engine, require_engine};
 use shared_history::SharedHistory;
 use supervisor::Supervisor;
 
 /// Why a case could not be run, or not to its end: for a reason that says nothing of the system.
 #[derive(Debug, thiserror::Error)]
-pub enum NoRun {
+pub enum SimulationError {
     /// Its nodes' programs can't run here, or did what can't be repeated.
     #[error(transparent)]
-    Programs(#[from] NoPrograms),
+    Programs(#[from] ProgramError),
 }
 
 /// A case that could not be run to its end, and what its nodes had logged by then.
 #[derive(Debug)]
-pub struct Unfinished {
+pub struct UnfinishedRun {
     /// Why.
-    pub reason: NoRun,
+    pub reason: SimulationError,
     /// Empty if nothing had started.
     pub log: String,
 }
 
 /// Runs a case, on a thread of its own: thread-local state of one run never reaches another.
-pub fn run(case: &Case) -> Result<Recording, NoRun> {
-    run_or_log(case).map_err(|unfinished| unfinished.reason)
+pub fn run(case: &Case) -> Result<Recording, SimulationError> {
+    run_with_log(case).map_err(|unfinished| unfinished.reason)
 }
 
 /// The same, with the log of a run that did not come to its end.
-pub(crate) fn run_or_log(case: &Case) -> Result<Recording, Unfinished> {
+pub(crate) fn run_with_log(case: &Case) -> Result<Recording, UnfinishedRun> {
     let thread = std::thread::Builder::new().name("run".into()).stack_size(16 << 20);
     std::thread::scope(|scope| {
-        let run_here = || {
-            let logged = log::Log::default();
-            run_here(case, &logged).map_err(|reason| Unfinished { reason, log: logged.take() })
+        let run_case = || {
+            let log_buffer = log::Log::default();
+            run_on_current_thread(case, &log_buffer).map_err(|reason| UnfinishedRun { reason, log: log_buffer.take() })
         };
-        let running = thread.spawn_scoped(scope, run_here).expect("a thread can be spawned");
-        running.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+        let handle = thread.spawn_scoped(scope, run_case).expect("a thread can be spawned");
+        handle.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
     })
 }
 
-fn run_here(case: &Case, logged: &log::Log) -> Result<Recording, NoRun> {
-    let redis = Redis::of(case);
-    let (history_writer, recorder, tally) = (SharedHistory::default(), Recorder::default(), Tally::default());
+fn run_on_current_thread(case: &Case, log_buffer: &log::Log) -> Result<Recording, SimulationError> {
+    let redis = Redis::new(case);
+    let (history_writer, recorder, tracker) =
+        (SharedHistory::default(), Recorder::default(), ProgressTracker::default());
     let (impacts, supervisor, monitor) = (FaultImpacts::default(), Supervisor::default(), InvariantMonitor::default());
     let hosts = Hosts::new(case, recorder.clone(), redis, supervisor.clone(), monitor.clone())?;
     let programs = hosts.programs();
-    let ended = log::with(logged, || {
-        panics::caught(|| {
-            let mut sim = build(case);
+    let result = log::capture(log_buffer, || {
+        panics::catch(|| {
+            let mut sim = build_sim(case);
             hosts.start(&mut sim, case);
-            clients::start(&mut sim, case, &hosts, &history_writer, &tally);
+            clients::start(&mut sim, case, &hosts, &history_writer, &tracker);
             set_latencies(&sim, case);
             let injector = Injector::new(case.cluster(), latencies(case), hosts, impacts.clone());
             drive::drive(&mut sim, case, injector, programs.as_ref(), &supervisor, &history_writer)
@@ -105,14 +106,14 @@ fn run_here(case: &Case, logged: &log::Log) -> Result<Recording, NoRun> {
     let statuses = programs.as_ref().map(processes::Programs::statuses).unwrap_or_default();
     let timers = programs.as_ref().map(processes::Programs::timers).unwrap_or_default();
     let readings = programs.as_ref().map(processes::Programs::take_readings).unwrap_or_default();
-    let ended = match (programs.map(|programs| programs.take_error()), ended) {
+    let result = match (programs.map(|programs| programs.take_error()), result) {
         (Some(Some(error)), _) => Err(error.into_finding()?),
         (Some(None), Err(panicked)) if panicked.end == EarlyEnd::Panic => {
-            logged.add(&panicked.to_string());
+            log_buffer.append(&panicked.to_string());
             let Panicked { message, location, .. } = panicked;
-            return Err(NoPrograms::Panicked { message, location }.into());
+            return Err(ProgramError::Panicked { message, location }.into());
         }
-        (_, ended) => ended,
+        (_, result) => result,
     };
     let (record, mut contents) = recorder.take_with_contents();
     contents.annotations = monitor.take_annotations();
@@ -121,20 +122,20 @@ fn run_here(case: &Case, logged: &log::Log) -> Result<Recording, NoRun> {
         history: history_writer.take(),
         record,
         contents,
-        log: logged.take(),
-        stuck: explained(tally.stuck(case), &supervisor.exits(), case.length_ms),
+        log: log_buffer.take(),
+        stuck: add_exit_reasons(tracker.stuck_nodes(case), &supervisor.exits(), case.length_ms),
         impacts: impacts.take(),
         exits: supervisor.exits(),
         contradictions: monitor.violations(),
         states: monitor.take_states(),
-        mistakes: mistakes::take(),
+        mistakes: node_errors::take(),
         files_read,
         statuses,
         timers,
         readings,
         ..Recording::default()
     };
-    match ended {
+    match result {
         Ok(simulated) => recording.simulated = simulated,
         Err(panicked) => {
             recording.log.push_str(&panicked.to_string());
@@ -150,8 +151,8 @@ fn run_here(case: &Case, logged: &log::Log) -> Result<Recording, NoRun> {
 /// Steps the hosts of a case for so long while nobody does anything: what that takes is turmoil's own.
 pub fn idle(case: &Case, length: Duration) {
     let thread = std::thread::Builder::new().name("idle".into());
-    let stepping = || {
-        let mut sim = build(case);
+    let step_idle_hosts = || {
+        let mut sim = build_sim(case);
         for host in case.cluster().hosts() {
             sim.host(host, std::future::pending::<Result<(), NodeError>>);
         }
@@ -162,28 +163,28 @@ pub fn idle(case: &Case, length: Duration) {
         }
     };
     std::thread::scope(|scope| {
-        let running = thread.spawn_scoped(scope, stepping).expect("a thread can be spawned");
-        running.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic));
+        let handle = thread.spawn_scoped(scope, step_idle_hosts).expect("a thread can be spawned");
+        handle.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic));
     });
 }
 
 /// Adds to what is known of the stuck nodes that their process, or Redis's, ended by itself since the heal.
-fn explained(mut stuck: Vec<Stuck>, exits: &[Exit], healed_ms: u64) -> Vec<Stuck> {
+fn add_exit_reasons(mut stuck: Vec<Stuck>, exits: &[Exit], healed_ms: u64) -> Vec<Stuck> {
     for stuck in &mut stuck {
-        let concerns = |exit: &&Exit| exit.at_ms >= healed_ms && (exit.host == stuck.node || exit.host == REDIS);
-        let exits: Vec<&Exit> = exits.iter().filter(concerns).collect();
-        if let Some(last) = exits.last() {
+        let is_relevant = |exit: &&Exit| exit.at_ms >= healed_ms && (exit.host == stuck.node || exit.host == REDIS);
+        let exits: Vec<&Exit> = exits.iter().filter(is_relevant).collect();
+        if let Some(last_exit) = exits.last() {
             let times = if exits.len() == 1 { "once".to_owned() } else { format!("{} times", exits.len()) };
             stuck.reason = format!(
                 "{}. {} has exited {times} since the faults were healed: {}",
-                stuck.reason, last.host, last.reason
+                stuck.reason, last_exit.host, last_exit.reason
             );
         }
     }
     stuck
 }
 
-fn build(plan: &Plan) -> Sim<'static> {
+fn build_sim(plan: &Plan) -> Sim<'static> {
     let tick = Duration::from_millis(plan.tick_ms);
     turmoil::Builder::new()
         .epoch(SystemTime::UNIX_EPOCH)

@@ -49,8 +49,8 @@ impl OversizedResults {
 /// Returns the approximate size in bytes, and the number of values including nested ones.
 fn measure(value: &Value) -> (usize, usize) {
     let add = |(bytes, count): (usize, usize), value: &Value| {
-        let (more_bytes, more) = measure(value);
-        (bytes + more_bytes, count + more)
+        let (more_bytes, more_count) = measure(value);
+        (bytes + more_bytes, count + more_count)
     };
     match value {
         Value::Nil | Value::Bool(_) | Value::Int(_) => (VALUE_BYTES, 1),

@@ -9,26 +9,26 @@ use netsplit_runtime::system::Fsync;
 
 use crate::plan::case::Case;
 
-/// The earlier name of [`NoRun`](super::NoRun), from the time when only Redis could be missing.
-pub use super::NoRun as NoRedis;
+/// The earlier name of [`SimulationError`](super::SimulationError), from the time when only Redis could be missing.
+pub use super::SimulationError as NoRedis;
 
 /// The Redis of one run, with its file on a simulated disk; clones are the same.
 #[derive(Clone)]
 pub(crate) struct Redis {
     pub(crate) disk: SimulatedDisk,
     /// What it makes of a torn transaction in that file.
-    torn: TornTransaction,
+    on_torn_transaction: TornTransaction,
 }
 
 impl Redis {
     /// The Redis of `case`.
-    pub(crate) fn of(case: &Case) -> Redis {
-        let torn = case.system.redis.map_or(TornTransaction::CutOff, Fsync::torn);
-        Redis { disk: SimulatedDisk::with_syncs_of(case.sync_takes(REDIS)), torn }
+    pub(crate) fn new(case: &Case) -> Redis {
+        let torn = case.system.redis.map_or(TornTransaction::CutOff, Fsync::torn_transaction_policy);
+        Redis { disk: SimulatedDisk::with_sync_latency(case.sync_latency(REDIS)), on_torn_transaction: torn }
     }
 
     /// What serves the host, from what its file holds.
     pub(crate) fn start(&self, monitor: &InvariantMonitor) -> Result<Embedded, NodeError> {
-        Ok(Embedded::load_with(self.disk.disk(), self.torn)?.shown_on(monitor, &REDIS.into()))
+        Ok(Embedded::load_with(self.disk.disk(), self.on_torn_transaction)?.with_monitor(monitor, &REDIS.into()))
     }
 }

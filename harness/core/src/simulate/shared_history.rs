@@ -14,7 +14,7 @@ use crate::recording::Exit;
 pub(crate) struct SharedHistory(Arc<Mutex<History>>);
 
 /// A client's event, without what the pen knows.
-pub(crate) struct Entry<'a> {
+pub(crate) struct ClientEvent<'a> {
     pub(crate) process: u64,
     pub(crate) node: &'a Arc<str>,
     pub(crate) kind: Kind,
@@ -26,8 +26,8 @@ pub(crate) struct Entry<'a> {
 
 impl SharedHistory {
     /// Notes what a client did or saw, now.
-    pub(crate) fn client(&self, entry: Entry<'_>) {
-        self.write(Event {
+    pub(crate) fn record_client_event(&self, entry: ClientEvent<'_>) {
+        self.append(Event {
             index: 0,
             time: message_log::now(),
             process: Actor::Process(entry.process),
@@ -46,37 +46,43 @@ impl SharedHistory {
     }
 
     /// Names another node in an invocation: that at which the operation ended, after others had refused it.
-    pub(crate) fn move_to(&self, invocation: usize, node: &Arc<str>) {
-        self.0.lock().expect("the mutex is not poisoned").events[invocation].node = Some(node.clone());
+    pub(crate) fn set_invocation_node(&self, invocation_index: usize, node: &Arc<str>) {
+        self.0.lock().expect("the mutex is not poisoned").events[invocation_index].node = Some(node.clone());
     }
 
     /// Notes that a fault begins or ends, with the hosts that it aims at.
-    pub(crate) fn fault(&self, time: Duration, step: &Step, hosts: &[String], begins: bool) {
+    pub(crate) fn record_fault(&self, time: Duration, step: &Step, hosts: &[String], is_start: bool) {
         let family = step.fault.family();
-        let f = if begins { family.into() } else { format!("heal-{family}").into() };
-        self.other("nemesis", time, None, f, format!("{}: {}", step.id, step.fault.describe(hosts)));
+        let f = if is_start { family.into() } else { format!("heal-{family}").into() };
+        self.record_info("nemesis", time, None, f, format!("{}: {}", step.id, step.fault.describe(hosts)));
     }
 
     /// Notes that a node dies for good.
-    pub(crate) fn death(&self, time: Duration, node: &str) {
-        self.other("nemesis", time, Some(node), "dead".into(), format!("{node} is dead and does not come back"));
+    pub(crate) fn record_death(&self, time: Duration, node: &str) {
+        self.record_info("nemesis", time, Some(node), "dead".into(), format!("{node} is dead and does not come back"));
     }
 
     /// Notes that a process ended by itself.
-    pub(crate) fn exit(&self, time: Duration, exit: &Exit) {
-        self.other("supervisor", time, Some(&exit.host), "exit".into(), format!("{}: {}", exit.host, exit.reason));
+    pub(crate) fn record_exit(&self, time: Duration, exit: &Exit) {
+        self.record_info(
+            "supervisor",
+            time,
+            Some(&exit.host),
+            "exit".into(),
+            format!("{}: {}", exit.host, exit.reason),
+        );
     }
 
-    fn other(&self, who: &str, time: Duration, node: Option<&str>, f: Arc<str>, what: String) {
-        self.write(Event {
+    fn record_info(&self, actor: &str, time: Duration, node: Option<&str>, f: Arc<str>, description: String) {
+        self.append(Event {
             index: 0,
             time,
-            process: Actor::Other(who.into()),
+            process: Actor::Other(actor.into()),
             node: node.map(Arc::from),
             kind: Kind::Info,
             f,
             key: Value::Nil,
-            value: Value::text(what),
+            value: Value::text(description),
             error: None,
         });
     }
@@ -91,7 +97,7 @@ impl SharedHistory {
         std::mem::take(&mut self.0.lock().expect("the mutex is not poisoned"))
     }
 
-    fn write(&self, mut event: Event) {
+    fn append(&self, mut event: Event) {
         let mut history = self.0.lock().expect("the mutex is not poisoned");
         event.index = history.events.len() as u64;
         history.events.push(event);

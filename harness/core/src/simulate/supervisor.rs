@@ -13,28 +13,28 @@ use netsplit_runtime::node::{NodeError, NodeFuture};
 use crate::recording::Exit;
 
 /// How long a process is down before it is started again, in milliseconds.
-const DOWN_MS: u64 = 1000;
+const RESTART_DELAY_MS: u64 = 1000;
 
 /// The supervisor of a run; clones are the same.
 #[derive(Clone, Default)]
-pub(crate) struct Supervisor(Rc<RefCell<Watch>>);
+pub(crate) struct Supervisor(Rc<RefCell<ExitLog>>);
 
 #[derive(Default)]
-struct Watch {
+struct ExitLog {
     exits: Vec<Exit>,
     /// How many of them were handed out.
-    reported: usize,
+    reported_count: usize,
     /// How many of them were started again.
-    revived: usize,
+    restarted_count: usize,
 }
 
 impl Supervisor {
     /// Runs a process behind its gate. When it ends, the gate shuts behind it: none of its tasks outlives it.
-    pub(crate) async fn watch(self, host: String, gate: PauseGate, process: NodeFuture) -> Result<(), NodeError> {
-        let ended = gate.clone().guard(process).await;
-        let reason = ended.err().map_or_else(|| "it returned".to_owned(), |error| error.to_string());
+    pub(crate) async fn supervise(self, host: String, gate: PauseGate, process: NodeFuture) -> Result<(), NodeError> {
+        let result = gate.clone().guard(process).await;
+        let reason = result.err().map_or_else(|| "it returned".to_owned(), |error| error.to_string());
         tracing::error!("{host} exited: {reason}");
-        gate.shut();
+        gate.pause();
         let at_ms = u64::try_from(message_log::now().as_millis()).unwrap_or(u64::MAX);
         self.0.borrow_mut().exits.push(Exit { at_ms, host, reason });
         // The nemesis clears away what is left of it.
@@ -43,20 +43,23 @@ impl Supervisor {
 
     /// What ended since the last call.
     pub(crate) fn new_exits(&self) -> Vec<Exit> {
-        let mut watch = self.0.borrow_mut();
-        let new = watch.exits[watch.reported..].to_vec();
-        watch.reported = watch.exits.len();
-        new
+        let mut log = self.0.borrow_mut();
+        let unreported = log.exits[log.reported_count..].to_vec();
+        log.reported_count = log.exits.len();
+        unreported
     }
 
     /// The hosts whose process has been down for long enough.
-    pub(crate) fn due(&self, now_ms: u64) -> Vec<String> {
-        let mut watch = self.0.borrow_mut();
-        let waiting = &watch.exits[watch.revived..watch.reported];
-        let due: Vec<String> =
-            waiting.iter().take_while(|exit| exit.at_ms + DOWN_MS <= now_ms).map(|exit| exit.host.clone()).collect();
-        watch.revived += due.len();
-        due
+    pub(crate) fn take_due_restarts(&self, now_ms: u64) -> Vec<String> {
+        let mut log = self.0.borrow_mut();
+        let waiting = &log.exits[log.restarted_count..log.reported_count];
+        let due_hosts: Vec<String> = waiting
+            .iter()
+            .take_while(|exit| exit.at_ms + RESTART_DELAY_MS <= now_ms)
+            .map(|exit| exit.host.clone())
+            .collect();
+        log.restarted_count += due_hosts.len();
+        due_hosts
     }
 
     /// Everything that ended by itself so far.

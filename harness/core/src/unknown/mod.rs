@@ -18,7 +18,7 @@ pub struct Unknown {
 }
 
 /// The maximum number of valid names that an error lists.
-const NAMED: usize = 10;
+const MAX_LISTED_NAMES: usize = 10;
 
 /// The Jaro-Winkler similarity above which a name is suggested.
 const MIN_SIMILARITY: f64 = 0.7;
@@ -26,23 +26,23 @@ const MIN_SIMILARITY: f64 = 0.7;
 impl Unknown {
     /// Creates the error for a `name` that is not among the `known` names.
     pub(crate) fn new<'a>(kind: &'static str, name: &str, known: impl Iterator<Item = &'a str> + Clone) -> Unknown {
-        let meant = if known.clone().any(|known| known == name) {
+        let suggestion = if known.clone().any(|known| known == name) {
             // A built-in server is never in a registry together with other systems.
             " in this context (a built-in server must be the only system of `netsplit run` or `netsplit campaign`)"
                 .to_owned()
         } else {
-            meant(name, known.clone())
+            did_you_mean(name, known.clone())
         };
         let plural = if kind == "nemesis" { "nemeses".to_owned() } else { format!("{kind}s") };
-        let all = match known.clone().count() {
-            ..=NAMED => format!("available {plural}: {}", quoted(known)),
+        let available = match known.clone().count() {
+            ..=MAX_LISTED_NAMES => format!("available {plural}: {}", format_names(known)),
             _ => format!("run `netsplit list {plural}` to see the available {plural}"),
         };
-        Unknown { kind, name: name.escape_debug().take(80).collect(), meant, all }
+        Unknown { kind, name: name.escape_debug().take(80).collect(), meant: suggestion, all: available }
     }
 
     /// Returns the message without the suggestion and the list of valid names.
-    pub fn what(&self) -> String {
+    pub fn short_message(&self) -> String {
         format!("no {} `{}` is registered", self.kind, self.name)
     }
 }
@@ -50,29 +50,29 @@ impl Unknown {
 pub(crate) fn find<T>(
     kind: &'static str,
     name: &str,
-    all: &[&'static T],
-    named: fn(&T) -> &'static str,
+    entries: &[&'static T],
+    name_of: fn(&T) -> &'static str,
 ) -> Result<&'static T, Unknown> {
-    let found = all.iter().copied().find(|entry| named(entry) == name);
-    found.ok_or_else(|| Unknown::new(kind, name, all.iter().map(|entry| named(entry))))
+    let matching = entries.iter().copied().find(|entry| name_of(entry) == name);
+    matching.ok_or_else(|| Unknown::new(kind, name, entries.iter().map(|entry| name_of(entry))))
 }
 
 /// Returns ` (did you mean ...?)` for an unknown name, or an empty string if no valid name is similar.
-pub fn meant<'a>(name: &str, names: impl Iterator<Item = &'a str>) -> String {
+pub fn did_you_mean<'a>(name: &str, names: impl Iterator<Item = &'a str>) -> String {
     let names: Vec<&str> = names.collect();
-    let suggestion = equivalent(name, &names).or_else(|| most_similar(name, &names));
+    let suggestion = find_equivalent(name, &names).or_else(|| most_similar(name, &names));
     suggestion.map(|known| format!(" (did you mean `{known}`?)")).unwrap_or_default()
 }
 
 /// Returns the valid name that differs from `name` only in case and separators, or that is a synonym of `name`.
-pub fn equivalent<'a>(name: &str, names: &[&'a str]) -> Option<&'a str> {
-    let simplified = |name: &str| name.to_lowercase().replace(['-', '_'], "");
-    let word = simplified(name);
+pub fn find_equivalent<'a>(name: &str, names: &[&'a str]) -> Option<&'a str> {
+    let normalize = |name: &str| name.to_lowercase().replace(['-', '_'], "");
+    let normalized = normalize(name);
     let mut synonyms =
-        SYNONYMS.iter().filter(|(words, _)| words.contains(&word.as_str())).flat_map(|(_, names)| *names);
-    let valid = |wanted: &&str| names.iter().copied().find(|known| known == wanted);
-    let same = names.iter().copied().find(|known| simplified(known) == word);
-    same.or_else(|| synonyms.find_map(valid)).map(|known| documented(known, names))
+        SYNONYMS.iter().filter(|(words, _)| words.contains(&normalized.as_str())).flat_map(|(_, names)| *names);
+    let find_valid = |candidate: &&str| names.iter().copied().find(|known| known == candidate);
+    let exact_match = names.iter().copied().find(|known| normalize(known) == normalized);
+    exact_match.or_else(|| synonyms.find_map(find_valid)).map(|known| documented_spelling(known, names))
 }
 
 fn most_similar<'a>(name: &str, names: &[&'a str]) -> Option<&'a str> {
@@ -88,33 +88,37 @@ fn most_similar<'a>(name: &str, names: &[&'a str]) -> Option<&'a str> {
         .map(|(spelling, known)| (strsim::jaro_winkler(name, spelling), known))
         .filter(|(similarity, _)| *similarity > MIN_SIMILARITY)
         .max_by(|a, b| a.0.total_cmp(&b.0))
-        .map(|(_, known)| documented(known, names))
+        .map(|(_, known)| documented_spelling(known, names))
 }
 
 /// Returns the documented spelling of a key if `names` contains that spelling, and otherwise the key itself.
-fn documented<'a>(key: &'a str, names: &[&'a str]) -> &'a str {
+fn documented_spelling<'a>(key: &'a str, names: &[&'a str]) -> &'a str {
     names.iter().copied().find(|name| RENAMED_KEYS.contains(&(key, *name))).unwrap_or(key)
 }
 
 /// As many names are proposed in place of an unknown one.
-const PROPOSED: usize = 4;
+const MAX_SUGGESTIONS: usize = 4;
 
 /// The names most like `name`, the nearest first.
-pub fn nearest<'a>(name: &str, names: impl Iterator<Item = &'a str>) -> Vec<&'a str> {
-    let mut near: Vec<(f64, &str)> = names.map(|known| (strsim::jaro_winkler(name, known), known)).collect();
-    near.sort_by(|a, b| b.0.total_cmp(&a.0));
-    near.into_iter().take(PROPOSED).map(|(_, known)| known).collect()
+pub fn closest_names<'a>(name: &str, names: impl Iterator<Item = &'a str>) -> Vec<&'a str> {
+    let mut scored: Vec<(f64, &str)> = names.map(|known| (strsim::jaro_winkler(name, known), known)).collect();
+    scored.sort_by(|a, b| b.0.total_cmp(&a.0));
+    scored.into_iter().take(MAX_SUGGESTIONS).map(|(_, known)| known).collect()
 }
 
 /// Names one after the other.
-pub(crate) fn quoted<'n>(names: impl Iterator<Item = &'n str>) -> String {
+pub(crate) fn format_names<'n>(names: impl Iterator<Item = &'n str>) -> String {
     names.map(|name| format!("`{name}`")).collect::<Vec<_>>().join(", ")
 }
 
 /// Formats the error for an unknown key or value. `noun` is singular, and `nouns` is its plural.
-pub fn unknown_name((noun, nouns): (&str, &str), name: &str, valid: &[&str]) -> String {
-    let listed: Vec<&str> = valid.iter().copied().filter(|key| documented(key, valid) == *key).collect();
-    format!("unknown {noun} `{name}`{}; valid {nouns}: {}", meant(name, valid.iter().copied()), listed.join(", "))
+pub fn unknown_name_message((noun, nouns): (&str, &str), name: &str, valid: &[&str]) -> String {
+    let listed: Vec<&str> = valid.iter().copied().filter(|key| documented_spelling(key, valid) == *key).collect();
+    format!(
+        "unknown {noun} `{name}`{}; valid {nouns}: {}",
+        did_you_mean(name, valid.iter().copied()),
+        listed.join(", ")
+    )
 }
 
 /// Returns the number of the first line of a TOML file that contains `value` as a whole string.
@@ -161,8 +165,8 @@ impl NameError<'_> {
 /// Rewrites a message of serde in the terms of a TOML file, and adds a suggestion for an unknown key or value.
 pub fn explain_toml_error(message: &str) -> String {
     match NameError::parse(message) {
-        Some(NameError::UnknownKey { name, valid }) => unknown_name(("key", "keys"), name, &valid),
-        Some(NameError::UnknownValue { name, valid }) => unknown_name(("value", "values"), name, &valid),
+        Some(NameError::UnknownKey { name, valid }) => unknown_name_message(("key", "keys"), name, &valid),
+        Some(NameError::UnknownValue { name, valid }) => unknown_name_message(("value", "values"), name, &valid),
         Some(NameError::MissingKey(name)) => format!("the required key `{name}` is missing"),
         None => message.trim_end().to_owned(),
     }
@@ -174,7 +178,7 @@ mod tests {
     use crate::registry::NEMESES;
 
     #[test]
-    fn every_fault_alias_names_a_nemesis_and_a_family_and_hides_no_nemesis() {
+    fn fault_aliases_resolve_and_do_not_shadow_nemeses() {
         for (alias, name) in FAULT_ALIASES {
             assert!(NEMESES.iter().any(|nemesis| nemesis.name == *name && nemesis.families.contains(name)), "{name}");
             assert!(NEMESES.iter().all(|nemesis| nemesis.name != *alias), "{alias}");
@@ -184,7 +188,7 @@ mod tests {
     #[test]
     fn suggests_a_fault_for_a_synonym_or_a_misspelled_alias() {
         for (name, expected) in [("kil", "crash"), ("clock_skew", "skew"), ("freeze", "pause"), ("Crash", "crash")] {
-            let suggestion = meant(name, NEMESES.iter().map(|nemesis| nemesis.name));
+            let suggestion = did_you_mean(name, NEMESES.iter().map(|nemesis| nemesis.name));
             assert_eq!(suggestion, format!(" (did you mean `{expected}`?)"), "{name}");
         }
     }

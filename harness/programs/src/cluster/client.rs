@@ -8,8 +8,8 @@ use netsplit_runtime::net::call::CallError;
 use netsplit_runtime::node::HTTP_PORT;
 use netsplit_workloads::{Client, Invocation, Op};
 
-use super::ask::{About, Asker};
 use super::outcome::Intent;
+use super::requester::{RequestArgs, Requester};
 use super::route::Routes;
 use super::workloads::{Registers, RequestTable};
 use super::{ClientVersion, ClusterView};
@@ -35,12 +35,12 @@ use super::{ClientVersion, ClusterView};
 pub fn by_requests(net: Net, deadline: Duration, registers: &str) -> Box<dyn Client> {
     let registers: Registers =
         toml::from_str(registers).unwrap_or_else(|error| panic!("invalid requests in `by_requests`: {error}"));
-    Box::new(OfCluster { table: Box::new(registers), asker: Asker::new(&net, HTTP_PORT, deadline) })
+    Box::new(ClusterClient { table: Box::new(registers), requester: Requester::new(&net, HTTP_PORT, deadline) })
 }
 
-struct OfCluster {
+struct ClusterClient {
     table: Box<dyn RequestTable>,
-    asker: Asker,
+    requester: Requester,
 }
 
 impl ClusterView<'_> {
@@ -53,16 +53,16 @@ impl ClusterView<'_> {
         deadline: Duration,
         version: ClientVersion,
     ) -> Box<dyn Client> {
-        let table = self.request_table(workload).expect("the config of a case defines its workload").boxed();
-        let asker = Asker::new(net, self.port, deadline).with_routes(Routes::of(self, nodes, version));
-        Box::new(OfCluster { table, asker: asker.with_version(version) })
+        let table = self.request_table(workload).expect("the config of a case defines its workload").clone_boxed();
+        let requester = Requester::new(net, self.port, deadline).with_routes(Routes::new(self, nodes, version));
+        Box::new(ClusterClient { table, requester: requester.with_version(version) })
     }
 
     /// Asks a node once whether clients can use it.
     pub(crate) async fn try_ready(&self, net: &Net, node: &Arc<str>, deadline: Duration) -> Result<(), CallError> {
         match &self.ready {
-            Some(request) => Asker::new(net, self.port, deadline)
-                .send(node, (request, Intent::Ready, About::default()))
+            Some(request) => Requester::new(net, self.port, deadline)
+                .send(node, (request, Intent::Ready, RequestArgs::default()))
                 .await
                 .map(drop),
             None => net.connect(node, self.port, deadline).await.map(drop),
@@ -70,21 +70,21 @@ impl ClusterView<'_> {
     }
 }
 
-impl Client for OfCluster {
+impl Client for ClusterClient {
     fn wait_longer(&mut self, deadline: Duration) {
-        self.asker.wait_longer(deadline);
+        self.requester.set_timeout(deadline);
     }
 
     fn ended_at(&self) -> Option<Arc<str>> {
-        self.asker.ended_at()
+        self.requester.final_node()
     }
 
     fn stop_failover(&mut self) {
-        self.asker.fails_over = false;
+        self.requester.failover_enabled = false;
     }
 
     fn invoke<'a>(&'a mut self, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
-        self.asker.begin_operation();
-        self.table.invoke(&mut self.asker, node, op)
+        self.requester.begin_operation();
+        self.table.invoke(&mut self.requester, node, op)
     }
 }

@@ -8,16 +8,17 @@ use toml::de::{DeTable, DeValue, Deserializer, ValueDeserializer};
 
 use super::request_checks::apply_default_login;
 use super::request_config::Login;
-use super::template::{OfNode, Template};
+use super::template::{NodeContext, Template};
 use super::words::Words;
 use super::{ClusterView, ProgramCluster};
 use crate::unknown::{
-    NameError, RENAMED_KEYS, equivalent, explain_toml_error, line_of_string, resolve_fault_alias, unknown_name,
+    NameError, RENAMED_KEYS, explain_toml_error, find_equivalent, line_of_string, resolve_fault_alias,
+    unknown_name_message,
 };
-use crate::untrusted::{self, shown};
+use crate::untrusted::{self, sanitize};
 
 /// The largest file that is read, in bytes.
-const LARGEST_BYTES: u64 = 1 << 20;
+const MAX_FILE_BYTES: u64 = 1 << 20;
 
 /// The maximum length of an error message, which can quote the file.
 const MAX_REASON_CHARS: usize = 600;
@@ -44,7 +45,7 @@ const LOGIN_KEYS: [&str; 3] = ["user", "password", "database"];
 /// What is wrong with a cluster's file.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{}{}: {reason}", path.display(), line.map(|line| format!(", line {line}")).unwrap_or_default())]
-pub struct BadFile {
+pub struct ConfigFileError {
     /// The file.
     pub path: PathBuf,
     /// Counted from one; `None` if it can't be read at all.
@@ -54,32 +55,32 @@ pub struct BadFile {
 }
 
 /// Reads the file at `path`. Words of a command that name a file beside it mean that file, wherever a node starts.
-pub fn read(path: &Path) -> Result<ProgramCluster, BadFile> {
-    let bad = |line, reason| BadFile { path: path.to_owned(), line, reason };
-    let text = untrusted::text(path, LARGEST_BYTES).map_err(|error| bad(None, error.to_string()))?;
-    let mut cluster = parse(&text).map_err(|(line, reason)| bad(Some(line), reason))?;
+pub fn read(path: &Path) -> Result<ProgramCluster, ConfigFileError> {
+    let make_error = |line, reason| ConfigFileError { path: path.to_owned(), line, reason };
+    let text = untrusted::read_text(path, MAX_FILE_BYTES).map_err(|error| make_error(None, error.to_string()))?;
+    let mut cluster = parse(&text).map_err(|(line, reason)| make_error(Some(line), reason))?;
     cluster.file = Some(path.display().to_string());
-    let folder = path.parent().unwrap_or(Path::new(""));
-    let beside = |words: Words<OfNode>| words.map(|word| from_beside(word, folder));
-    cluster.command = beside(cluster.command);
-    cluster.prepare = cluster.prepare.map(beside);
+    let dir = path.parent().unwrap_or(Path::new(""));
+    let resolve_paths = |words: Words<NodeContext>| words.map(|word| resolve_relative_path(word, dir));
+    cluster.command = resolve_paths(cluster.command);
+    cluster.prepare = cluster.prepare.map(resolve_paths);
     if let Some(client) = &mut cluster.client {
-        client.command = beside(client.command.clone());
+        client.command = resolve_paths(client.command.clone());
     }
-    for also in cluster.also.values_mut() {
-        also.command = beside(also.command.clone());
-        also.prepare = also.prepare.take().map(beside);
+    for service in cluster.also.values_mut() {
+        service.command = resolve_paths(service.command.clone());
+        service.prepare = service.prepare.take().map(resolve_paths);
     }
     for command in cluster.node.values_mut().flat_map(|node| node.command.iter_mut().chain(&mut node.prepare)) {
-        *command = beside(command.clone());
+        *command = resolve_paths(command.clone());
     }
     Ok(cluster)
 }
 
-/// The word itself, or if it is the name of a file in `folder`, that file.
-fn from_beside(word: Template<OfNode>, folder: &Path) -> Template<OfNode> {
+/// The word itself, or if it is the name of a file in `dir`, that file.
+fn resolve_relative_path(word: Template<NodeContext>, dir: &Path) -> Template<NodeContext> {
     let name = word.as_str().strip_prefix("./").unwrap_or(word.as_str());
-    if name.is_empty() || Path::new(name).is_absolute() || !folder.join(name).is_file() {
+    if name.is_empty() || Path::new(name).is_absolute() || !dir.join(name).is_file() {
         return word;
     }
     Template::new(format!("{{here}}/{name}")).unwrap_or(word)
@@ -87,15 +88,18 @@ fn from_beside(word: Template<OfNode>, folder: &Path) -> Template<OfNode> {
 
 /// The cluster that a text describes; an `Err` has a line and what is wrong there.
 pub(crate) fn parse(text: &str) -> Result<ProgramCluster, (usize, String)> {
-    let line_of = |at: usize| 1 + text.get(..at).unwrap_or_default().matches('\n').count();
-    let located = |error: toml::de::Error| {
-        (line_of(error.span().unwrap_or_default().start), shown(&explain(error.message()), MAX_REASON_CHARS))
+    let line_at = |byte_offset: usize| 1 + text.get(..byte_offset).unwrap_or_default().matches('\n').count();
+    let locate_error = |error: toml::de::Error| {
+        (
+            line_at(error.span().unwrap_or_default().start),
+            sanitize(&explain_parse_error(error.message()), MAX_REASON_CHARS),
+        )
     };
-    let mut table = DeTable::parse(text).map_err(located)?;
+    let mut table = DeTable::parse(text).map_err(locate_error)?;
     let document = table.get_ref().clone();
-    check_top_level(&document).map_err(|(offset, reason)| (line_of(offset), reason))?;
-    let login = take_login(table.get_mut()).map_err(located)?;
-    let mut cluster = ProgramCluster::deserialize(Deserializer::from(table)).map_err(located)?;
+    check_top_level(&document).map_err(|(offset, reason)| (line_at(offset), reason))?;
+    let login = take_login(table.get_mut()).map_err(locate_error)?;
+    let mut cluster = ProgramCluster::deserialize(Deserializer::from(table)).map_err(locate_error)?;
     for family in cluster.tolerates.iter_mut().flatten() {
         *family = resolve_fault_alias(family).to_owned();
     }
@@ -104,17 +108,20 @@ pub(crate) fn parse(text: &str) -> Result<ProgramCluster, (usize, String)> {
     {
         let reason =
             format!("`{}` has no effect, because there is no `redis`, `sql` or `mysql` request", key.get_ref());
-        return Err((line_of(key.span().start), reason));
+        return Err((line_at(key.span().start), reason));
     }
     check_consistency_models(&cluster)
-        .map_err(|(name, reason)| (line_of_string(text, name).unwrap_or(1), shown(&reason, MAX_REASON_CHARS)))?;
-    if let Some(flaw) = ClusterView(&cluster).flaw() {
-        let path: Vec<String> = flaw.about.split('.').map(str::to_owned).collect();
-        let offset = offset_of(&document, &path).or_else(|| text.find(&flaw.about));
-        return Err((line_of(offset.unwrap_or_default()), shown(&flaw.reason, MAX_REASON_CHARS)));
+        .map_err(|(name, reason)| (line_of_string(text, name).unwrap_or(1), sanitize(&reason, MAX_REASON_CHARS)))?;
+    if let Some(validation_error) = ClusterView(&cluster).validation_error() {
+        let path: Vec<String> = validation_error.locator.split('.').map(str::to_owned).collect();
+        let offset = find_key_offset(&document, &path).or_else(|| text.find(&validation_error.locator));
+        return Err((line_at(offset.unwrap_or_default()), sanitize(&validation_error.reason, MAX_REASON_CHARS)));
     }
     ClusterView(&cluster).validate_requests().map_err(|error| {
-        (line_of(offset_of(&document, &error.path).unwrap_or_default()), shown(&error.reason, MAX_REASON_CHARS))
+        (
+            line_at(find_key_offset(&document, &error.path).unwrap_or_default()),
+            sanitize(&error.reason, MAX_REASON_CHARS),
+        )
     })?;
     Ok(cluster)
 }
@@ -122,9 +129,11 @@ pub(crate) fn parse(text: &str) -> Result<ProgramCluster, (usize, String)> {
 /// Rejects the top-level mistakes that serde would accept or describe badly. An error has a byte offset and a message.
 fn check_top_level(document: &DeTable<'_>) -> Result<(), (usize, String)> {
     let offset = |key: &str| document.get_key_value(key).map(|(key, _)| key.span().start);
-    for (old, documented) in RENAMED_KEYS {
-        if let (Some(first), Some(second)) = (offset(old), offset(documented)) {
-            let reason = format!("`{documented}` and `{old}` are two names for the same key; use only `{documented}`");
+    for (old_name, documented_name) in RENAMED_KEYS {
+        if let (Some(first), Some(second)) = (offset(old_name), offset(documented_name)) {
+            let reason = format!(
+                "`{documented_name}` and `{old_name}` are two names for the same key; use only `{documented_name}`"
+            );
             return Err((first.max(second), reason));
         }
     }
@@ -143,10 +152,10 @@ fn check_top_level(document: &DeTable<'_>) -> Result<(), (usize, String)> {
 
 /// Rejects an unknown name in `maelstrom.consistency_models`. An error has the name and a message.
 fn check_consistency_models(cluster: &ProgramCluster) -> Result<(), (&str, String)> {
-    let valid: Vec<&str> = Model::ALL.iter().map(|model| model.name()).collect();
+    let valid_names: Vec<&str> = Model::ALL.iter().map(|model| model.name()).collect();
     let mut names = cluster.maelstrom.iter().flat_map(|options| &options.consistency_models);
-    match names.find(|name| !valid.contains(&name.as_str())) {
-        Some(name) => Err((name, unknown_name(("consistency model", "models"), name, &valid))),
+    match names.find(|name| !valid_names.contains(&name.as_str())) {
+        Some(name) => Err((name, unknown_name_message(("consistency model", "models"), name, &valid_names))),
         None => Ok(()),
     }
 }
@@ -159,26 +168,29 @@ fn take_login(table: &mut DeTable<'_>) -> Result<Login, toml::de::Error> {
 }
 
 /// Returns the byte offset of the key at a TOML path. The path has the documented spelling, and the file may have the old spelling.
-fn offset_of(table: &DeTable<'_>, path: &[String]) -> Option<usize> {
+fn find_key_offset(table: &DeTable<'_>, path: &[String]) -> Option<usize> {
     let name = path.first()?.as_str();
-    let old = RENAMED_KEYS.iter().find(|(_, documented)| *documented == name).map_or(name, |(old, _)| old);
-    let (key, value) = table.get_key_value(name).or_else(|| table.get_key_value(old))?;
+    let old_name = RENAMED_KEYS
+        .iter()
+        .find(|(_, documented_name)| *documented_name == name)
+        .map_or(name, |(old_name, _)| old_name);
+    let (key, value) = table.get_key_value(name).or_else(|| table.get_key_value(old_name))?;
     match value.get_ref() {
-        DeValue::Table(inner) if path.len() > 1 => offset_of(inner, &path[1..]),
+        DeValue::Table(inner) if path.len() > 1 => find_key_offset(inner, &path[1..]),
         _ => Some(key.span().start),
     }
 }
 
 /// Rewrites an error of the parser. Adds the advice that only applies to config files.
-fn explain(message: &str) -> String {
+fn explain_parse_error(message: &str) -> String {
     match NameError::parse(message) {
         // Only the top level has the field `file`, which netsplit sets itself.
-        Some(NameError::UnknownKey { name, mut valid }) if valid.contains(&"file") => {
-            valid.retain(|key| *key != "file");
-            valid.extend(LOGIN_KEYS);
-            unknown_name(("key", "keys"), name, &valid)
+        Some(NameError::UnknownKey { name, valid: mut valid_keys }) if valid_keys.contains(&"file") => {
+            valid_keys.retain(|key| *key != "file");
+            valid_keys.extend(LOGIN_KEYS);
+            unknown_name_message(("key", "keys"), name, &valid_keys)
         }
-        Some(NameError::UnknownKey { name, valid }) => match misplaced_key(name, &valid) {
+        Some(NameError::UnknownKey { name, valid: valid_keys }) => match misplaced_key(name, &valid_keys) {
             Some(key) => format!(
                 "unknown key `{name}` in this table (did you mean `{key}`?); `{key}` is a top-level key, so put it above the first table"
             ),
@@ -192,8 +204,11 @@ fn explain(message: &str) -> String {
     }
 }
 
-/// Returns the top-level key that an unknown key in a nested table stands for. `valid` has the keys of that table.
-fn misplaced_key(name: &str, valid: &[&str]) -> Option<&'static str> {
-    let name = RENAMED_KEYS.iter().find(|(old, _)| *old == name).map_or(name, |(_, documented)| documented);
-    equivalent(name, OFTEN_MISPLACED_KEYS).filter(|_| equivalent(name, valid).is_none())
+/// Returns the top-level key that an unknown key in a nested table stands for. `valid_keys` has the keys of that table.
+fn misplaced_key(name: &str, valid_keys: &[&str]) -> Option<&'static str> {
+    let name = RENAMED_KEYS
+        .iter()
+        .find(|(old_name, _)| *old_name == name)
+        .map_or(name, |(_, documented_name)| documented_name);
+    find_equivalent(name, OFTEN_MISPLACED_KEYS).filter(|_| find_equivalent(name, valid_keys).is_none())
 }

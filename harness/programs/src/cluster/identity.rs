@@ -2,27 +2,31 @@
 
 use std::path::Path;
 
-use super::{ClusterView, Programs, digest, entries, installed};
+use super::{ClusterView, ProgramDigests, file_digest, find_installed_program, list_recursively};
 
 impl ClusterView<'_> {
     /// Its programs as they are here; what is not here is left out.
-    pub(crate) fn identity(&self) -> Programs {
-        let here = self.here().display().to_string();
+    pub(crate) fn program_digests(&self) -> ProgramDigests {
+        let config_dir = self.config_dir().display().to_string();
         let files = self.all_commands().flat_map(|command| {
-            command.iter().enumerate().filter_map(|(at, word)| {
+            command.iter().enumerate().filter_map(|(index, word)| {
                 let word = word.as_str();
                 let path = match word.strip_prefix("{here}/") {
-                    Some(name) => Path::new(&here).join(name),
-                    None if at == 0 => self.managed(word).or_else(|| installed(word))?,
+                    Some(name) => Path::new(&config_dir).join(name),
+                    None if index == 0 => {
+                        self.resolve_managed_program(word).or_else(|| find_installed_program(word))?
+                    }
                     None => return None,
                 };
-                Some((word.replace("{here}/", ""), digest(&path).ok()?))
+                Some((word.replace("{here}/", ""), file_digest(&path).ok()?))
             })
         });
         // What can't be read is missing here, and ends the run with its reason.
-        let copied = self.copy.iter().flat_map(|name| entries(Path::new(&here), name).unwrap_or_default());
-        let copied =
-            copied.filter_map(|name| Some((name.to_str()?.to_owned(), digest(&Path::new(&here).join(name)).ok()?)));
-        files.chain(copied).collect()
+        let copied_files =
+            self.copy.iter().flat_map(|name| list_recursively(Path::new(&config_dir), name).unwrap_or_default());
+        let copied_files = copied_files.filter_map(|name| {
+            Some((name.to_str()?.to_owned(), file_digest(&Path::new(&config_dir).join(name)).ok()?))
+        });
+        files.chain(copied_files).collect()
     }
 }

@@ -5,30 +5,31 @@ use std::time::Duration;
 
 use netsplit_runtime::net::Net;
 
-use super::ask::{About, Asker};
-use super::route::{Place, Routes};
-use super::values::plain;
+use super::requester::{RequestArgs, Requester};
+use super::route::{RedirectTarget, Routes};
+use super::values::to_plain_text;
 use super::{ClientVersion, ClusterView};
 
 /// By these a node says that it leads itself.
-const ITSELF: [&str; 6] = ["true", "t", "1", "leader", "master", "primary"];
+const IS_LEADER_RESPONSES: [&str; 6] = ["true", "t", "1", "leader", "master", "primary"];
 
 impl ClusterView<'_> {
     /// Whom `node` takes for the leader among `nodes`.
-    pub(crate) async fn ask_leader(
+    pub(crate) async fn query_leader(
         &self,
         net: &Net,
         nodes: &[String],
         node: &Arc<str>,
         deadline: Duration,
     ) -> Option<Arc<str>> {
-        let answer = Asker::new(net, self.port, deadline).read(node, self.leader.as_ref()?, About::default()).await;
-        let answer = plain(&answer.ok()??).trim().to_lowercase();
-        if ITSELF.contains(&answer.as_str()) {
+        let response =
+            Requester::new(net, self.port, deadline).read(node, self.leader.as_ref()?, RequestArgs::default()).await;
+        let response = to_plain_text(&response.ok()??).trim().to_lowercase();
+        if IS_LEADER_RESPONSES.contains(&response.as_str()) {
             return Some(node.clone());
         }
         // A number is no name here: 1 could be either.
-        Routes::of(self, nodes, ClientVersion::Current)
-            .node(&Place::of(&answer).host.filter(|host| host.parse::<u64>().is_err())?)
+        Routes::new(self, nodes, ClientVersion::Current)
+            .resolve_node(&RedirectTarget::parse(&response).host.filter(|host| host.parse::<u64>().is_err())?)
     }
 }

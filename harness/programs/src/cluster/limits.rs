@@ -3,8 +3,8 @@
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use super::flaw::Flaw;
-use super::template::{OfNode, Template};
+use super::template::{NodeContext, Template};
+use super::validation::ValidationError;
 use super::{ClusterView, MAX_NODES};
 
 const MAX_RATE: u64 = 100_000;
@@ -23,21 +23,21 @@ const PLACEHOLDER_BYTES: u64 = 32;
 
 impl ClusterView<'_> {
     /// Returns an error for the first number or size that is out of range.
-    pub(super) fn check_limits(&self) -> Result<(), Flaw> {
+    pub(super) fn check_limits(&self) -> Result<(), ValidationError> {
         self.check_counts()?;
         self.check_durations()?;
         self.check_maelstrom_options()?;
         self.check_expanded_size()
     }
 
-    fn check_counts(&self) -> Result<(), Flaw> {
+    fn check_counts(&self) -> Result<(), ValidationError> {
         let mut total = self.nodes as u64;
-        for (name, extra) in &self.also {
-            total = total.saturating_add(extra.nodes as u64);
+        for (name, service) in &self.also {
+            total = total.saturating_add(service.nodes as u64);
             if total > MAX_NODES {
                 let reason =
                     format!("`[services.{name}]` brings the cluster to {total} nodes; the limit is {MAX_NODES}");
-                return Err(Flaw { about: format!("services.{name}"), reason });
+                return Err(ValidationError { locator: format!("services.{name}"), reason });
             }
         }
         check_range("rate", "`rate`", self.rate.map_or(1, u64::from), 1..=MAX_RATE)?;
@@ -51,8 +51,8 @@ impl ClusterView<'_> {
         )
     }
 
-    fn check_durations(&self) -> Result<(), Flaw> {
-        let required = [
+    fn check_durations(&self) -> Result<(), ValidationError> {
+        let required_durations = [
             ("startup_timeout", self.start, MAX_DURATION),
             ("request_timeout", self.deadline, MAX_WAIT),
             ("settle_time", self.quiet, MAX_WAIT),
@@ -60,15 +60,15 @@ impl ClusterView<'_> {
         let hold = self.client.as_ref().and_then(|client| client.hold).map(|hold| ("hold", hold, MAX_WAIT));
         let timeouts = self.timeouts.iter().flatten().map(|timeout| ("timeouts", timeout.0, MAX_DURATION));
         let Some((key, value, max)) =
-            required.into_iter().chain(hold).chain(timeouts).find(|(_, value, max)| value > max)
+            required_durations.into_iter().chain(hold).chain(timeouts).find(|(_, value, max)| value > max)
         else {
             return Ok(());
         };
         let [value, max] = [value, max].map(humantime::format_duration);
-        Err(Flaw { about: key.to_owned(), reason: format!("`{key}` is {value}; the limit is {max}") })
+        Err(ValidationError { locator: key.to_owned(), reason: format!("`{key}` is {value}; the limit is {max}") })
     }
 
-    fn check_maelstrom_options(&self) -> Result<(), Flaw> {
+    fn check_maelstrom_options(&self) -> Result<(), ValidationError> {
         let Some(options) = &self.maelstrom else { return Ok(()) };
         let ranges = [
             ("latency_ms", options.latency_ms, 0..=MAX_MAELSTROM_LATENCY_MS),
@@ -82,53 +82,56 @@ impl ClusterView<'_> {
     }
 
     /// `--nodes` can raise the number of nodes, so lists of peers are measured at their maximum length.
-    fn check_expanded_size(&self) -> Result<(), Flaw> {
+    fn check_expanded_size(&self) -> Result<(), ValidationError> {
         let peer_bytes = (self.peer.as_str().len() + self.separator.len()) as u64
             + PLACEHOLDER_BYTES * self.peer.names().count() as u64;
-        let expanded_bytes = |text: &Template<OfNode>| {
+        let expanded_bytes = |template: &Template<NodeContext>| {
             let is_list = |name: &str| name.starts_with("peers") || name.starts_with("cluster");
-            let values =
-                text.names().map(|name| if is_list(name) { MAX_NODES * peer_bytes } else { PLACEHOLDER_BYTES });
+            let value_sizes =
+                template.names().map(|name| if is_list(name) { MAX_NODES * peer_bytes } else { PLACEHOLDER_BYTES });
             // A word with `{peers:each}` is repeated for every peer, and so is everything else in the word.
-            let is_repeated = text.names().any(|name| name.ends_with(":each"));
-            let bytes = values.fold(text.as_str().len() as u64, u64::saturating_add);
+            let is_repeated = template.names().any(|name| name.ends_with(":each"));
+            let bytes = value_sizes.fold(template.as_str().len() as u64, u64::saturating_add);
             if is_repeated {
                 bytes.saturating_sub(MAX_NODES * peer_bytes).saturating_add(peer_bytes).saturating_mul(MAX_NODES)
             } else {
                 bytes
             }
         };
-        if self.texts_of_nodes().map(expanded_bytes).fold(0, u64::saturating_add) <= MAX_EXPANDED_BYTES {
+        if self.node_templates().map(expanded_bytes).fold(0, u64::saturating_add) <= MAX_EXPANDED_BYTES {
             return Ok(());
         }
         let reason = format!(
             "the commands, environment variables and files can exceed {} MiB when their placeholders are expanded; use `{{peers}}` and `{{cluster}}` less often",
             MAX_EXPANDED_BYTES >> 20
         );
-        Err(Flaw { about: "command".to_owned(), reason })
+        Err(ValidationError { locator: "command".to_owned(), reason })
     }
 }
 
 /// Checks a number. `key` locates the line in the file, and `subject` names the number in the message.
-fn check_range(key: &str, subject: &str, value: u64, range: RangeInclusive<u64>) -> Result<(), Flaw> {
+fn check_range(key: &str, subject: &str, value: u64, range: RangeInclusive<u64>) -> Result<(), ValidationError> {
     if range.contains(&value) {
         return Ok(());
     }
     let (min, max) = range.into_inner();
-    Err(Flaw { about: key.to_owned(), reason: format!("{subject} is {value}; it must be from {min} to {max}") })
+    Err(ValidationError {
+        locator: key.to_owned(),
+        reason: format!("{subject} is {value}; it must be from {min} to {max}"),
+    })
 }
 
 #[cfg(test)]
 mod tests {
     use crate::cluster::file::parse;
 
-    fn error_of(keys: &str) -> Option<String> {
+    fn parse_error(keys: &str) -> Option<String> {
         let requests = "registers = { read = { get = '/' }, write = { put = '/' } }";
         parse(&format!("command = 'true'\n{requests}\n{keys}")).err().map(|(_, reason)| reason)
     }
 
     #[test]
-    fn each_limit_is_accepted_and_one_more_is_refused() {
+    fn accepts_each_limit_and_rejects_larger_values() {
         for (keys, max) in [
             ("also.x = { command = 'true', nodes = N }", 125),
             ("also.x = { command = 'true', nodes = 100 }\nalso.y = { command = 'true', nodes = N }", 25),
@@ -144,25 +147,26 @@ mod tests {
             ("maelstrom = { workload = 'echo', max_writes_per_key = N }", 10_000),
             ("maelstrom = { workload = 'echo', nemesis_interval_ms = N }", 86_400_000),
         ] {
-            let error = |number: i64| error_of(&keys.replace('N', &number.to_string()));
+            let error = |number: i64| parse_error(&keys.replace('N', &number.to_string()));
             assert_eq!(error(max), None, "{keys}");
             assert!(error(max + 1).is_some() && error(i64::MAX).is_some(), "{keys}");
         }
     }
 
     #[test]
-    fn placeholders_cannot_multiply_a_small_file() {
-        let config = |lists: usize| format!("peer = '{}'\nfiles.a = '{}'", "x".repeat(100), "{cluster}".repeat(lists));
-        assert_eq!(error_of(&config(100)), None);
-        assert!(error_of(&config(1000)).is_some_and(|error| error.contains("can exceed 8 MiB")));
+    fn rejects_excessive_placeholder_expansion() {
+        let config =
+            |list_count: usize| format!("peer = '{}'\nfiles.a = '{}'", "x".repeat(100), "{cluster}".repeat(list_count));
+        assert_eq!(parse_error(&config(100)), None);
+        assert!(parse_error(&config(1000)).is_some_and(|error| error.contains("can exceed 8 MiB")));
         let nested = format!("prepare = ['a', '{{peers:each}}{}']", "{cluster}".repeat(20));
-        assert!(error_of(&nested).is_some_and(|error| error.contains("can exceed 8 MiB")));
+        assert!(parse_error(&nested).is_some_and(|error| error.contains("can exceed 8 MiB")));
     }
 
     #[test]
-    fn deep_nesting_is_refused() {
+    fn rejects_deep_nesting() {
         for keys in [format!("copy = {}", "[".repeat(10_000)), format!("{}a = 1", "a.".repeat(10_000))] {
-            assert!(error_of(&keys).is_some());
+            assert!(parse_error(&keys).is_some());
         }
     }
 }

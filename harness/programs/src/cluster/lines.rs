@@ -14,14 +14,16 @@ use netsplit_workloads::Op;
 use serde::Deserialize;
 use serde_json::{Value as Json, json};
 
-use super::values::brief;
+use super::values::excerpt;
+pub use super::workloads::ClientWorkload;
 use super::workloads::Definition;
-pub use super::workloads::Does;
+#[doc(hidden)]
+pub use crate::compat::in_cluster_lines::*;
 
 /// What a program answers.
 #[derive(Debug, Deserialize)]
 #[serde(tag = "type", rename_all = "lowercase")]
-enum Answer {
+enum ClientResponse {
     /// It was done.
     Ok {
         #[serde(default)]
@@ -40,39 +42,41 @@ enum Answer {
 }
 
 /// The line that asks for an operation.
-pub(crate) fn question(node: &str, address: &str, op: &Op) -> String {
-    let mut question = json!({ "node": node, "address": address, "f": op.f });
+pub(crate) fn format_request(node: &str, address: &str, op: &Op) -> String {
+    let mut request = json!({ "node": node, "address": address, "f": op.f });
     if let Some(key) = &op.key {
-        question["key"] = key.as_str().into();
+        request["key"] = key.as_str().into();
     }
     match op.args.as_slice() {
         // The arguments of a read are what its answer is compared with.
         _ if op.f == "read" => {}
         [] => {}
-        [value] if op.f != "txn" => question["value"] = value.clone(),
-        values => question["value"] = values.into(),
+        [value] if op.f != "txn" => request["value"] = value.clone(),
+        values => request["value"] = values.into(),
     }
-    format!("{question}\n")
+    format!("{request}\n")
 }
 
 /// What a line says that answers `op`. The outer `Err` says why it is no answer.
-pub(crate) fn answer(workload: &str, op: &Op, line: &str) -> Result<Result<Value, CallError>, String> {
-    let answer: Answer = serde_json::from_str(line).map_err(|error| {
+pub(crate) fn parse_response(workload: &str, op: &Op, line: &str) -> Result<Result<Value, CallError>, String> {
+    let response: ClientResponse = serde_json::from_str(line).map_err(|error| {
         let example = r#"{"type":"ok","value":7}"#;
         format!(
             "the client program printed `{}`, which is not a valid response such as `{example}`: {error}",
-            brief(line)
+            excerpt(line)
         )
     })?;
-    Ok(match answer {
-        Answer::Ok { value } => (Definition::named(workload)?.decode)(op, Some(value).filter(|value| !value.is_null())),
-        Answer::Fail { error } => Err(CallError::Refused(error)),
-        Answer::Info { error } => Err(CallError::Lost(error)),
+    Ok(match response {
+        ClientResponse::Ok { value } => {
+            (Definition::by_name(workload)?.decode)(op, Some(value).filter(|value| !value.is_null()))
+        }
+        ClientResponse::Fail { error } => Err(CallError::Refused(error)),
+        ClientResponse::Info { error } => Err(CallError::Lost(error)),
     })
 }
 
 /// The name or address of the node that a program says it has asked in the end.
-pub(crate) fn answerer(line: &str) -> Option<String> {
+pub(crate) fn responding_node(line: &str) -> Option<String> {
     Some(serde_json::from_str::<Json>(line).ok()?.get("node")?.as_str()?.to_owned())
 }
 
@@ -85,34 +89,57 @@ mod tests {
     use crate::fuzz;
 
     #[track_caller]
-    fn check(workload: &str, op: &Op, asked: &str, answered: &str, shown: &str) {
-        let asked = format!("{{\"address\":\"a:1\",{asked},\"node\":\"n1\"");
-        let question = question("n1", "a:1", op);
-        assert_eq!(serde_json::from_str::<Json>(&question).ok(), serde_json::from_str(&format!("{asked}}}")).ok());
-        let value = answer(workload, op, answered).expect("the response is valid").expect("the operation succeeded");
-        assert_eq!(value.to_string(), shown);
+    fn assert_round_trip(workload: &str, op: &Op, request_fields: &str, response_line: &str, expected_value: &str) {
+        let request_fields = format!("{{\"address\":\"a:1\",{request_fields},\"node\":\"n1\"");
+        let request = format_request("n1", "a:1", op);
+        assert_eq!(
+            serde_json::from_str::<Json>(&request).ok(),
+            serde_json::from_str(&format!("{request_fields}}}")).ok()
+        );
+        let value = parse_response(workload, op, response_line)
+            .expect("the response is valid")
+            .expect("the operation succeeded");
+        assert_eq!(value.to_string(), expected_value);
     }
 
     #[test]
-    fn operations_and_answers_are_lines_of_json() {
-        let on = |f: &str, args: &[&str]| Op::on("k1", f, args);
+    fn requests_and_responses_are_json_lines() {
+        let keyed_op = |f: &str, args: &[&str]| Op::on("k1", f, args);
         let write = Op { key: Some("k1".into()), ..Op::new("write", [7]) };
-        check("registers", &write, r#""f":"write","key":"k1","value":7"#, r#"{"type":"ok"}"#, "7");
-        check("registers", &on("read", &[]), r#""f":"read","key":"k1""#, r#"{"type":"ok","value":7}"#, "7");
-        check("registers", &on("read", &[]), r#""f":"read","key":"k1""#, r#"{"type":"ok","value":null}"#, "nil");
-        check("set", &Op::new("read", [1, 2]), r#""f":"read""#, r#"{"type":"ok","value":[2]}"#, "[2]");
+        assert_round_trip("registers", &write, r#""f":"write","key":"k1","value":7"#, r#"{"type":"ok"}"#, "7");
+        assert_round_trip(
+            "registers",
+            &keyed_op("read", &[]),
+            r#""f":"read","key":"k1""#,
+            r#"{"type":"ok","value":7}"#,
+            "7",
+        );
+        assert_round_trip(
+            "registers",
+            &keyed_op("read", &[]),
+            r#""f":"read","key":"k1""#,
+            r#"{"type":"ok","value":null}"#,
+            "nil",
+        );
+        assert_round_trip("set", &Op::new("read", [1, 2]), r#""f":"read""#, r#"{"type":"ok","value":[2]}"#, "[2]");
         let steps = [json!(["append", "a", 1]), json!(["r", "a", null])];
-        let (asked, answered) = (r#"[["append","a",1],["r","a",null]]"#, r#"[["append","a",1],["r","a",[1]]]"#);
-        let (asked, answered) =
-            (format!("\"f\":\"txn\",\"value\":{asked}"), format!("{{\"type\":\"ok\",\"value\":{answered}}}"));
-        check("transactions", &Op::new("txn", steps), &asked, &answered, r#"[["append" "a" 1] ["r" "a" [1]]]"#);
+        let (request, response) = (r#"[["append","a",1],["r","a",null]]"#, r#"[["append","a",1],["r","a",[1]]]"#);
+        let (request, response) =
+            (format!("\"f\":\"txn\",\"value\":{request}"), format!("{{\"type\":\"ok\",\"value\":{response}}}"));
+        assert_round_trip(
+            "transactions",
+            &Op::new("txn", steps),
+            &request,
+            &response,
+            r#"[["append" "a" 1] ["r" "a" [1]]]"#,
+        );
     }
 
     #[test]
-    fn what_is_no_answer_is_told_with_an_example() {
+    fn rejects_an_invalid_response_with_an_example() {
         let op = Op::on("k1", "read", &[]);
-        assert!(matches!(answer("registers", &op, r#"{"type":"fail"}"#), Ok(Err(CallError::Refused(_)))));
-        let error = answer("registers", &op, "connected").expect_err("plain text is not a response");
+        assert!(matches!(parse_response("registers", &op, r#"{"type":"fail"}"#), Ok(Err(CallError::Refused(_)))));
+        let error = parse_response("registers", &op, "connected").expect_err("plain text is not a response");
         assert!(
             error.starts_with("the client program printed `connected`, which is not a valid response such as"),
             "{error}"
@@ -134,10 +161,10 @@ mod tests {
         fn only_an_explicit_ok_or_fail_decides_an_operation(line in response_line()) {
             let line = String::from_utf8_lossy(&line);
             let json: Json = serde_json::from_str(&line).unwrap_or_default();
-            prop_assert!(answerer(&line).is_none_or(|node| json["node"] == node));
+            prop_assert!(responding_node(&line).is_none_or(|node| json["node"] == node));
             let (read, txn) = (Op::on("k", "read", &[]), Op::new("txn", [json!(["r", "a", null])]));
             for (workload, op) in [("registers", &read), ("set", &read), ("counter", &read), ("transactions", &txn)] {
-                match answer(workload, op, &line) {
+                match parse_response(workload, op, &line) {
                     Ok(Ok(_)) => prop_assert_eq!(&json["type"], "ok"),
                     Ok(Err(CallError::Refused(_) | CallError::NotSent(_))) => prop_assert_eq!(&json["type"], "fail"),
                     _ => {}
@@ -147,8 +174,8 @@ mod tests {
     }
 
     #[test]
-    fn deep_nesting_is_refused_with_a_short_message() {
+    fn rejects_deep_nesting_with_a_short_message() {
         let line = format!(r#"{{"type":"ok","value":{}{}}}"#, "[".repeat(100_000), "]".repeat(100_000));
-        assert!(answer("set", &Op::on("k", "read", &[]), &line).is_err_and(|error| error.len() < 1000));
+        assert!(parse_response("set", &Op::on("k", "read", &[]), &line).is_err_and(|error| error.len() < 1000));
     }
 }

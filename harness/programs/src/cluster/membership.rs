@@ -11,48 +11,55 @@ use netsplit_runtime::net::call::CallError;
 use serde_json::Value as Json;
 
 use super::ClientVersion;
-use super::ask::{About, Asker};
 use super::outcome::{is_affirmative, reports_failure};
-use super::values::{history_value, is_nothing, needs_pointer, scalar};
+use super::requester::{RequestArgs, Requester};
+use super::values::{is_absent_value, missing_pointer_error, to_history_value, unwrap_scalar};
 use super::workloads::Set;
 
 /// A number that no workload adds. It fits into a 32-bit column.
 const NEVER_ADDED: i32 = i32::MAX;
 
-/// Returns the elements of `wanted` that are in the set.
+/// Returns the elements of `candidates` that are in the set.
 pub(super) async fn find_members(
-    mut asker: Asker,
+    mut requester: Requester,
     node: &Arc<str>,
     set: &Set,
-    wanted: &[Json],
+    candidates: &[Json],
 ) -> Result<Vec<Value>, CallError> {
-    let is_current = asker.version() == ClientVersion::Current;
-    let mut check = async |key: &str, value: &Json| {
-        scalar(asker.read(node, &set.read, About { key, value: Some(value), old: None }).await?.unwrap_or_default())
+    let is_current = requester.version() == ClientVersion::Current;
+    let mut query_element = async |key: &str, value: &Json| {
+        unwrap_scalar(
+            requester
+                .read(node, &set.read, RequestArgs { key, value: Some(value), old: None })
+                .await?
+                .unwrap_or_default(),
+        )
     };
     let (mut members, mut absent_responses) = (Vec::new(), BTreeMap::new());
-    for value in wanted {
-        let key = set.part(value.as_u64());
-        let response = check(&key, value).await?;
+    for value in candidates {
+        let key = set.part_key(value.as_u64());
+        let response = query_element(&key, value).await?;
         let is_member = if response.is_null() || response == false || is_affirmative(&response) || !is_current {
-            !is_nothing(&response)
+            !is_absent_value(&response)
         } else {
             if !absent_responses.contains_key(&key) {
-                absent_responses.insert(key.clone(), check(&key, &NEVER_ADDED.into()).await?);
+                absent_responses.insert(key.clone(), query_element(&key, &NEVER_ADDED.into()).await?);
             }
             differs_from_absent(&response, &absent_responses[&key])?
         };
-        members.extend(is_member.then(|| history_value(value)));
+        members.extend(is_member.then(|| to_history_value(value)));
     }
     Ok(members)
 }
 
 /// Decides membership from an ambiguous response and the response for an absent element.
-fn differs_from_absent(response: &Json, absent: &Json) -> Result<bool, CallError> {
-    if response == absent {
+fn differs_from_absent(response: &Json, absent_response: &Json) -> Result<bool, CallError> {
+    if response == absent_response {
         Ok(false)
-    } else if reports_failure(response) || !is_nothing(absent) && (response.is_object() || response.is_array()) {
-        Err(needs_pointer(response, "/exists"))
+    } else if reports_failure(response)
+        || !is_absent_value(absent_response) && (response.is_object() || response.is_array())
+    {
+        Err(missing_pointer_error(response, "/exists"))
     } else {
         Ok(true)
     }
@@ -66,7 +73,7 @@ mod tests {
 
     #[test]
     fn the_response_for_an_absent_element_resolves_an_ambiguous_response() {
-        for (response, absent, expected) in [
+        for (response, absent_response, expected) in [
             (json!(0), json!(0), Some(false)),
             (json!(0), Json::Null, Some(true)),
             (json!(""), json!(""), Some(false)),
@@ -76,7 +83,11 @@ mod tests {
             (json!({ "id": 7 }), Json::Null, Some(true)),
             (json!({ "id": 7, "exists": false }), json!({ "id": NEVER_ADDED, "exists": false }), None),
         ] {
-            assert_eq!(differs_from_absent(&response, &absent).ok(), expected, "{response} and {absent}");
+            assert_eq!(
+                differs_from_absent(&response, &absent_response).ok(),
+                expected,
+                "{response} and {absent_response}"
+            );
         }
     }
 }

@@ -13,7 +13,7 @@
 //! | part | what it is |
 //! |---|---|
 //! | `file` | reads it; what is wrong is told with its line |
-//! | `flaw` | what can't be, though it is well formed |
+//! | `validation` | what can't be, though it is well formed |
 //! | `request_checks` | the validation of requests |
 //! | `limits` | the limits on its numbers and sizes |
 //! | `outcome`, `selector`, `values`, `membership` | the outcome and the value of a response, for all protocols |
@@ -37,11 +37,9 @@
 //!
 //! The types that a plan stores are defined in [`netsplit_core::cluster`], and this module re-exports them.
 
-mod ask;
 mod client;
 mod connections;
 mod file;
-mod flaw;
 mod identity;
 mod leader;
 mod limits;
@@ -56,12 +54,14 @@ mod protocol;
 pub mod ready_made;
 mod real_time;
 mod request_checks;
+mod requester;
 pub mod route;
 mod selector;
 mod system;
 #[cfg(test)]
 mod tests;
 mod trust;
+mod validation;
 mod values;
 mod version_manager;
 pub mod workloads;
@@ -70,10 +70,10 @@ use std::ops::Deref;
 
 pub use client::by_requests;
 pub(crate) use file::parse;
-pub use file::{BadFile, read};
+pub use file::{ConfigFileError, read};
 pub use netsplit_core::cluster::*;
-pub(crate) use programs::Run;
-pub use real_time::NO_REPLAY;
+pub(crate) use programs::RunContext;
+pub use real_time::NO_REPLAY_REASON;
 
 /// A borrowed [`ProgramCluster`] with the methods that validate it and run its programs.
 ///

@@ -8,9 +8,9 @@ use netsplit_core::cluster::plugin::NumberReader;
 use netsplit_runtime::net::Net;
 
 use super::ClusterView;
-use super::ask::{About, Asker};
 use super::request::Request;
-use super::values::{brief, plain};
+use super::requester::{RequestArgs, Requester};
+use super::values::{excerpt, to_plain_text};
 
 impl ClusterView<'_> {
     /// What asks `node`, and no other one, for a number. An `Err` says why there is none.
@@ -21,24 +21,25 @@ impl ClusterView<'_> {
         request: Request,
         deadline: Duration,
     ) -> RequestReader {
-        RequestReader { asker: Asker::new(net, self.port, deadline), node, request }
+        RequestReader { requester: Requester::new(net, self.port, deadline), node, request }
     }
 }
 
 /// Reads a number by sending the same request to the same node each time.
 pub(crate) struct RequestReader {
-    asker: Asker,
+    requester: Requester,
     node: Arc<str>,
     request: Request,
 }
 
 impl NumberReader for RequestReader {
     fn read(&mut self) -> LocalBoxFuture<'_, Result<i128, String>> {
-        let RequestReader { asker, node, request } = self;
+        let RequestReader { requester, node, request } = self;
         Box::pin(async move {
-            let answer = asker.read(node, request, About::default()).await.map_err(|error| error.to_string())?;
-            let text = plain(&answer.ok_or("the response has no value")?);
-            text.trim().parse().map_err(|_| format!("`{}` is not an integer", brief(&text)))
+            let response =
+                requester.read(node, request, RequestArgs::default()).await.map_err(|error| error.to_string())?;
+            let text = to_plain_text(&response.ok_or("the response has no value")?);
+            text.trim().parse().map_err(|_| format!("`{}` is not an integer", excerpt(&text)))
         })
     }
 }

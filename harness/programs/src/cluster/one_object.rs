@@ -6,7 +6,7 @@ use netsplit_workloads::Script;
 
 use super::ClusterView;
 
-const KEY: &str = "k0";
+const SINGLE_KEY: &str = "k0";
 
 impl ClusterView<'_> {
     pub(super) fn has_one_object(&self, workload: &str) -> bool {
@@ -14,24 +14,25 @@ impl ClusterView<'_> {
     }
 
     /// The scripts of a workload, all on one key unless its requests can tell keys apart.
-    pub(crate) fn fitted(&self, workload: &str, mut scripts: Vec<Script>) -> Vec<Script> {
+    pub(crate) fn adapt_scripts(&self, workload: &str, mut scripts: Vec<Script>) -> Vec<Script> {
         if !self.has_one_object(workload) {
             return scripts;
         }
-        let written: BTreeSet<i64> = scripts.iter().flatten().filter_map(|it| it.op.args.last()?.as_i64()).collect();
-        let mut appended = 0_u64;
+        let written_values: BTreeSet<i64> =
+            scripts.iter().flatten().filter_map(|planned_op| planned_op.op.args.last()?.as_i64()).collect();
+        let mut append_count = 0_u64;
         for op in scripts.iter_mut().flatten().map(|planned| &mut planned.op) {
-            op.key = op.key.as_ref().map(|_| KEY.to_owned());
+            op.key = op.key.as_ref().map(|_| SINGLE_KEY.to_owned());
             // Numbers grow with time: a compare-and-set expects the last write.
-            if let Some(old) = op.number(1).and_then(|new| written.range(..new).next_back()) {
+            if let Some(old) = op.number(1).and_then(|new| written_values.range(..new).next_back()) {
                 op.args[0] = (*old).into();
             }
             for step in op.args.iter_mut().filter(|step| step.is_array()) {
-                step[1] = KEY.into();
+                step[1] = SINGLE_KEY.into();
                 // Two lists may have had the same number.
                 if step[0] == "append" {
-                    appended += 1;
-                    step[2] = appended.into();
+                    append_count += 1;
+                    step[2] = append_count.into();
                 }
             }
         }

@@ -8,9 +8,11 @@ use serde_json::Value as Json;
 
 use super::ClientVersion;
 use super::request::Request;
-use super::route::{Miss, Place};
-use super::selector::{find, select};
-use super::values::{brief, integer, is_nothing, parse, plain, reports_missing, scalar};
+use super::route::{AttemptError, RedirectTarget};
+use super::selector::{apply_selector, select};
+use super::values::{
+    excerpt, is_absent_value, parse_embedded_json, parse_integer, reports_missing_key, to_plain_text, unwrap_scalar,
+};
 
 /// The purpose of a request, which determines how its response is interpreted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -46,15 +48,15 @@ impl Effect {
     pub(super) fn into_result(self, reason: &str) -> Outcome {
         match self {
             Effect::Applied => Ok(None),
-            Effect::NotApplied => Err(CallError::Refused(brief(reason)).into()),
-            Effect::Unknown => Err(CallError::Lost(brief(reason)).into()),
+            Effect::NotApplied => Err(CallError::Refused(excerpt(reason)).into()),
+            Effect::Unknown => Err(CallError::Lost(excerpt(reason)).into()),
         }
     }
 }
 
 /// The config key that lists a response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Declared {
+pub(super) enum ResponseClass {
     Unknown,
     Unavailable,
     Refused,
@@ -63,7 +65,7 @@ pub(super) enum Declared {
 }
 
 /// The result of one attempt at one node. A read has `None` if the value is missing, and a write always has `None`.
-pub(crate) type Outcome = Result<Option<Json>, Miss>;
+pub(crate) type Outcome = Result<Option<Json>, AttemptError>;
 
 /// The texts that confirm a compare-and-set or set membership.
 const AFFIRMATIVE_WORDS: &[&str] =
@@ -105,76 +107,83 @@ pub(super) struct Interpreter<'r> {
 
 impl Interpreter<'_> {
     /// Looks the response up in the config. Texts take precedence over statuses, and cautious outcomes over `ok`.
-    pub(super) fn declared(&self, status: Option<u16>, text: &str) -> Option<Declared> {
+    pub(super) fn configured_class(&self, status: Option<u16>, text: &str) -> Option<ResponseClass> {
         let (request, options) = (self.request, self.request.options());
         let none_statuses: Vec<u16> = request.none_statuses().collect();
-        let lists: [(Declared, &[String], &[u16]); 5] = [
-            (Declared::Unknown, &options.unknown.texts, &options.unknown.statuses),
-            (Declared::Unavailable, &request.unavailable, &[]),
-            (Declared::Refused, &options.refused_texts, &request.refused),
-            (Declared::None, &options.more_none.texts, &none_statuses),
-            (Declared::Ok, &options.ok_texts, &request.ok),
+        let lists: [(ResponseClass, &[String], &[u16]); 5] = [
+            (ResponseClass::Unknown, &options.unknown.texts, &options.unknown.statuses),
+            (ResponseClass::Unavailable, &request.unavailable, &[]),
+            (ResponseClass::Refused, &options.refused_texts, &request.refused),
+            (ResponseClass::None, &options.extra_none.texts, &none_statuses),
+            (ResponseClass::Ok, &options.ok_texts, &request.ok),
         ];
-        let mut lists = lists.iter().filter(|(key, ..)| *key != Declared::None || self.intent.is_read());
-        let by_text = lists.clone().find(|(_, texts, _)| texts.iter().any(|part| text.contains(part)));
-        by_text.or_else(|| lists.find(|(.., statuses)| status.is_some_and(|it| statuses.contains(&it)))).map(|it| it.0)
+        let mut lists = lists.iter().filter(|(key, ..)| *key != ResponseClass::None || self.intent.is_read());
+        let text_match = lists.clone().find(|(_, texts, _)| texts.iter().any(|pattern| text.contains(pattern)));
+        text_match
+            .or_else(|| lists.find(|(.., statuses)| status.is_some_and(|entry| statuses.contains(&entry))))
+            .map(|entry| entry.0)
     }
 
     /// Applies the config to a Redis or SQL response with this text. `default` gives the outcome if the config does not list it.
     pub(super) fn with_overrides(&self, text: &str, default: impl FnOnce() -> Outcome) -> Outcome {
-        let outcome = match self.declared(None, text) {
-            Some(Declared::Ok | Declared::None) => Ok(None),
-            Some(Declared::Unknown) => Effect::Unknown.into_result(text),
-            Some(Declared::Refused) => Effect::NotApplied.into_result(text),
-            Some(Declared::Unavailable) => match default() {
-                Err(moved @ Miss::Moved(..)) => Err(moved),
-                _ => Err(Miss::Misdirected(CallError::Refused(brief(text)))),
+        let outcome = match self.configured_class(None, text) {
+            Some(ResponseClass::Ok | ResponseClass::None) => Ok(None),
+            Some(ResponseClass::Unknown) => Effect::Unknown.into_result(text),
+            Some(ResponseClass::Refused) => Effect::NotApplied.into_result(text),
+            Some(ResponseClass::Unavailable) => match default() {
+                Err(redirect @ AttemptError::Moved(..)) => Err(redirect),
+                _ => Err(AttemptError::Misdirected(CallError::Refused(excerpt(text)))),
             },
             None => default(),
         };
-        outcome.map_err(|miss| self.follow_redirect(miss, text))
+        outcome.map_err(|error| self.follow_redirect(error, text))
     }
 
     /// Turns a refusal into a redirect if the request's `redirect` key finds a node in it.
-    pub(super) fn follow_redirect(&self, miss: Miss, text: &str) -> Miss {
-        let named = self.request.redirect.as_ref().and_then(|it| find(it, "", text.into(), false).and_then(parse).ok());
+    pub(super) fn follow_redirect(&self, error: AttemptError, text: &str) -> AttemptError {
+        let redirect_target =
+            self.request.redirect.as_ref().and_then(|selector| {
+                apply_selector(selector, "", text.into(), false).and_then(parse_embedded_json).ok()
+            });
         // The port next to a leader's name is often its peer port, so only the host is used.
-        let host = named.filter(|named| !named.is_null()).and_then(|named| Place::of(&plain(&named)).host);
-        match miss {
+        let host = redirect_target
+            .filter(|redirect_target| !redirect_target.is_null())
+            .and_then(|redirect_target| RedirectTarget::parse(&to_plain_text(&redirect_target)).host);
+        match error {
             // A name alone proves nothing: a leader that is deposed in the middle of a write also names its successor.
-            Miss::Final(CallError::Refused(reason))
-            | Miss::Misdirected(CallError::Refused(reason))
-            | Miss::Unavailable(CallError::Refused(reason) | CallError::Lost(reason))
+            AttemptError::Final(CallError::Refused(reason))
+            | AttemptError::Misdirected(CallError::Refused(reason))
+            | AttemptError::Unavailable(CallError::Refused(reason) | CallError::Lost(reason))
                 if host.is_some() =>
             {
-                Miss::Moved(reason, Place { host, ..Place::default() })
+                AttemptError::Moved(reason, RedirectTarget { host, ..RedirectTarget::default() })
             }
-            miss => miss,
+            error => error,
         }
     }
 
     /// Extracts the value from the successful response to a read.
-    pub(super) fn read(&self, response: Json) -> Outcome {
-        let selected = select(self.request, response.clone(), self.key, self.intent == Intent::ReadList);
-        let has_value = self.request.value.is_some() && selected.as_ref().is_ok_and(|value| !is_nothing(value));
+    pub(super) fn interpret_read(&self, response: Json) -> Outcome {
+        let selection = select(self.request, response.clone(), self.key, self.intent == Intent::ReadList);
+        let has_value = self.request.value.is_some() && selection.as_ref().is_ok_and(|value| !is_absent_value(value));
         // Some servers report errors, including an absent key, in a successful response.
-        match error_text(&parse(response)?).filter(|_| !has_value) {
-            Some(error) if reports_missing(&error) => Ok(None),
-            Some(error) => Err(CallError::Lost(brief(&error)).into()),
-            None => Ok(Some(selected?).filter(|value| !value.is_null())),
+        match error_text(&parse_embedded_json(response)?).filter(|_| !has_value) {
+            Some(error) if reports_missing_key(&error) => Ok(None),
+            Some(error) => Err(CallError::Lost(excerpt(&error)).into()),
+            None => Ok(Some(selection?).filter(|value| !value.is_null())),
         }
     }
 
     /// Interprets the value that a write, a compare-and-set or a readiness check returned.
-    pub(super) fn effect(&self, response: Json) -> Result<Effect, CallError> {
-        let value = scalar(select(self.request, response.clone(), self.key, false)?)?;
+    pub(super) fn write_effect(&self, response: Json) -> Result<Effect, CallError> {
+        let value = unwrap_scalar(select(self.request, response.clone(), self.key, false)?)?;
         let has_selector = self.request.has_selector();
         let is_false = value == false || value.as_str().is_some_and(|text| text.eq_ignore_ascii_case("false"));
         Ok(match self.intent {
             Intent::Ready if value.is_null() || has_selector && (is_false || value == "") => Effect::NotApplied,
             Intent::Ready | Intent::Read | Intent::ReadList => Effect::Applied,
-            _ if is_nothing(&value) && error_text(&parse(response)?).is_some() => Effect::Unknown,
-            Intent::Cas if is_nothing(&value) => Effect::NotApplied,
+            _ if is_absent_value(&value) && error_text(&parse_embedded_json(response)?).is_some() => Effect::Unknown,
+            Intent::Cas if is_absent_value(&value) => Effect::NotApplied,
             Intent::Cas if is_affirmative(&value) || value == self.key => Effect::Applied,
             Intent::Cas if value.is_object() && !reports_failure(&value) && self.is_all_positive(&value) => {
                 Effect::Applied
@@ -182,7 +191,7 @@ impl Interpreter<'_> {
             Intent::Cas => Effect::Unknown,
             Intent::Write if has_selector && is_false => Effect::NotApplied,
             Intent::Write if self.version != ClientVersion::Current && !value.is_null() => Effect::Applied,
-            Intent::Write if is_nothing(&value) || reports_failure(&value) => Effect::Unknown,
+            Intent::Write if is_absent_value(&value) || reports_failure(&value) => Effect::Unknown,
             Intent::Write => Effect::Applied,
         })
     }
@@ -196,12 +205,12 @@ impl Interpreter<'_> {
     }
 
     /// Interprets the value in a Redis reply or a SQL result.
-    pub(super) fn value(&self, value: Json) -> Outcome {
+    pub(super) fn interpret_value(&self, value: Json) -> Outcome {
         if self.intent.is_read() {
-            return self.read(value);
+            return self.interpret_read(value);
         }
-        let text = plain(&value);
-        match self.effect(value)? {
+        let text = to_plain_text(&value);
+        match self.write_effect(value)? {
             Effect::Unknown => Effect::Unknown.into_result(&format!("the result does not confirm the write: {text}")),
             effect => effect.into_result(if text == "null" { "nothing" } else { &text }),
         }
@@ -211,12 +220,14 @@ impl Interpreter<'_> {
 /// Returns whether a value is true, a positive integer or a word such as `OK`.
 pub(super) fn is_affirmative(value: &Json) -> bool {
     let is_word = |text: &str| AFFIRMATIVE_WORDS.iter().any(|word| text.eq_ignore_ascii_case(word));
-    *value == true || integer(value).is_some_and(|number| number > 0) || value.as_str().is_some_and(is_word)
+    *value == true || parse_integer(value).is_some_and(|number| number > 0) || value.as_str().is_some_and(is_word)
 }
 
 fn is_negative_text(text: &str) -> bool {
-    let start = brief(text).to_ascii_lowercase();
-    start == "no" || NEGATIVE_PREFIXES.iter().any(|prefix| start.starts_with(prefix)) || reports_missing(text)
+    let normalized_text = excerpt(text).to_ascii_lowercase();
+    normalized_text == "no"
+        || NEGATIVE_PREFIXES.iter().any(|prefix| normalized_text.starts_with(prefix))
+        || reports_missing_key(text)
 }
 
 /// Returns the error that a successful response contains, as text or as a member such as `error`.
@@ -224,10 +235,11 @@ fn error_text(response: &Json) -> Option<String> {
     match response {
         Json::String(text) => is_negative_text(text).then(|| text.clone()),
         Json::Object(members) => {
-            let error = ERROR_MEMBERS.iter().filter_map(|name| members.get(*name)).find(|error| !is_nothing(error));
+            let error =
+                ERROR_MEMBERS.iter().filter_map(|name| members.get(*name)).find(|error| !is_absent_value(error));
             let mut statuses = STATUS_MEMBERS.iter().filter_map(|name| members.get(*name)?.as_str());
             // An envelope such as `{"code": 0, "msg": "ok", "data": 17}` uses 0 or an HTTP status as its code.
-            let code = members.get("code").and_then(integer).filter(|code| !matches!(code, 0 | 200..=299 | 404));
+            let code = members.get("code").and_then(parse_integer).filter(|code| !matches!(code, 0 | 200..=299 | 404));
             let has_error_code = code.is_some() && (members.contains_key("msg") || members.contains_key("message"));
             (error.is_some() || has_error_code || statuses.any(is_negative_text)).then(|| response.to_string())
         }
@@ -238,6 +250,6 @@ fn error_text(response: &Json) -> Option<String> {
 /// Returns whether the result of a write suggests that the write failed.
 pub(super) fn reports_failure(value: &Json) -> bool {
     error_text(value).is_some()
-        || integer(value).is_some_and(i64::is_negative)
-        || SUCCESS_MEMBERS.iter().any(|name| value.get(name).is_some_and(is_nothing))
+        || parse_integer(value).is_some_and(i64::is_negative)
+        || SUCCESS_MEMBERS.iter().any(|name| value.get(name).is_some_and(is_absent_value))
 }

@@ -34,26 +34,26 @@ fn needs_engine(family: Family) -> bool {
 }
 
 /// Why a run can't be had again.
-pub const NO_REPLAY: &str =
+pub const NO_REPLAY_REASON: &str =
     "a real-time run cannot be replayed or shrunk; see the history and the logs in its run directory";
 
 impl ClusterView<'_> {
     /// Whether faults of this family can be done to its nodes.
-    pub(crate) fn can_have(&self, family: &str) -> bool {
+    pub(crate) fn supports_fault_family(&self, family: &str) -> bool {
         !self.real_time || !Family::from_name(family).is_some_and(needs_engine)
     }
 
     /// The ports on which its nodes may reach one another: every number of their texts that can be one.
     pub(crate) fn ports(&self, programs: &BTreeMap<String, NodeProgram>) -> BTreeSet<u16> {
-        let texts = programs.values().flat_map(|program| {
+        let config_strings = programs.values().flat_map(|program| {
             let NodeProgram { command, environment, files, .. } = program;
             command.iter().chain(environment.values()).chain(files.values())
         });
-        let numbers = texts.flat_map(|text| text.split(|c: char| !c.is_ascii_alphanumeric() && c != '.'));
+        let tokens = config_strings.flat_map(|text| text.split(|c: char| !c.is_ascii_alphanumeric() && c != '.'));
         // One digit is a number of something else.
-        let ports = numbers.filter(|number| number.len() > 1).filter_map(|number| number.parse().ok());
-        let requests = self.requests().filter_map(|request| request.port);
-        ports.chain([self.port]).chain(requests).filter(|port| *port > 0).collect()
+        let ports = tokens.filter(|token| token.len() > 1).filter_map(|token| token.parse().ok());
+        let request_ports = self.requests().filter_map(|request| request.port);
+        ports.chain([self.port]).chain(request_ports).filter(|port| *port > 0).collect()
     }
 }
 
@@ -63,7 +63,7 @@ mod tests {
     use crate::cluster::file::parse;
 
     #[test]
-    fn ports_are_the_numbers_of_the_texts_and_no_addresses() {
+    fn finds_ports_in_the_config_but_ignores_addresses() {
         let cluster = parse("command = \"serve --raft {address}:7000 --id 3\"\nport = 8080\n[registers]\nread = { get = \"/\" }\nwrite = { put = \"/\" }")
             .expect("the config is valid");
         let nodes = cluster.node_names(2);

@@ -85,81 +85,96 @@ impl ClusterView<'_> {
 
 /// Rejects `{value}` in a request whose operation has no value.
 pub(super) fn validate_value_placeholder(request: &Request, has_value: bool) -> Result<(), String> {
-    reject(request.names("value") && !has_value, "this request has no `{value}` to send; remove the placeholder")
+    reject_if(
+        request.uses_placeholder("value") && !has_value,
+        "this request has no `{value}` to send; remove the placeholder",
+    )
 }
 
 /// Rejects a request without `{key}` if another request of its table uses `{key}`.
 pub(super) fn validate_key_placeholder(request: &Request, table: &dyn RequestTable) -> Result<(), String> {
-    reject(
+    reject_if(
         !request.has_key() && table.requests().iter().any(|sibling| sibling.has_key()),
         "the other requests of this table use `{key}`; use it in all of them or in none",
     )
 }
 
 /// Returns `reason` as an error if `condition` is true.
-pub(super) fn reject(condition: bool, reason: &str) -> Result<(), String> {
+pub(super) fn reject_if(condition: bool, reason: &str) -> Result<(), String> {
     if condition { Err(reason.into()) } else { Ok(()) }
 }
 
 /// Returns whether a Lua script returns nothing, or returns the reply of a command that is 0 after a successful overwrite.
-fn hides_result(script: &str) -> bool {
+fn script_hides_result(script: &str) -> bool {
     let script = script.to_ascii_lowercase().replace('"', "'");
     !script.contains("return")
-        || ["hset", "zadd"].iter().any(|it| script.contains(&format!("return redis.call('{it}'")))
+        || ["hset", "zadd"].iter().any(|command| script.contains(&format!("return redis.call('{command}'")))
 }
 
 fn validate_keys(request: &Request, intent: Intent) -> Result<(), String> {
     let options = request.options();
-    reject(intent == Intent::Cas && !request.names("old"), "a compare-and-set must send `{old}`, the expected value")?;
-    reject(intent != Intent::Cas && request.names("old"), "only `cas` has an `{old}`; remove the placeholder")?;
-    reject(
-        !intent.is_read() && (request.none.is_some() || !options.more_none.is_empty()),
+    reject_if(
+        intent == Intent::Cas && !request.uses_placeholder("old"),
+        "a compare-and-set must send `{old}`, the expected value",
+    )?;
+    reject_if(
+        intent != Intent::Cas && request.uses_placeholder("old"),
+        "only `cas` has an `{old}`; remove the placeholder",
+    )?;
+    reject_if(
+        !intent.is_read() && (request.none.is_some() || !options.extra_none.is_empty()),
         "`none` only applies to reads; use `ok`, `refused` or `unknown`",
     )?;
-    reject(
+    reject_if(
         !intent.is_read() && request.base64 && !request.has_selector(),
         "`base64` decodes the response and has no effect here; send an encoded value with `{value:base64}`",
     )?;
-    let is_repeated = |status| request.refused.contains(&status) || options.unknown.statuses.contains(&status);
-    reject(request.none_statuses().any(is_repeated), "a status cannot be in both `none` and `refused` or `unknown`")
+    let is_refused_or_unknown =
+        |status| request.refused.contains(&status) || options.unknown.statuses.contains(&status);
+    reject_if(
+        request.none_statuses().any(is_refused_or_unknown),
+        "a status cannot be in both `none` and `refused` or `unknown`",
+    )
 }
 
 fn validate_protocol(request: &Request, intent: Intent) -> Result<(), String> {
     let options = request.options();
     if let Call::Http(..) = request.call() {
-        let mut names = BTreeSet::new();
+        let mut header_names = BTreeSet::new();
         for name in request.headers.keys() {
-            reject(!names.insert(name.to_ascii_lowercase()), &format!("the header `{name}` is set twice"))?;
+            reject_if(!header_names.insert(name.to_ascii_lowercase()), &format!("the header `{name}` is set twice"))?;
         }
         for name in request.headers.keys().chain(&request.header) {
-            reject(HeaderName::try_from(name).is_err(), &format!("`{name}` is not a valid header name"))?;
+            reject_if(HeaderName::try_from(name).is_err(), &format!("`{name}` is not a valid header name"))?;
         }
-        let sets_length = names.contains("content-length") && request.body.is_some();
-        reject(sets_length, "netsplit computes `Content-Length` from `body`; remove the header")?;
-        return reject(
+        let sets_content_length = header_names.contains("content-length") && request.body.is_some();
+        reject_if(sets_content_length, "netsplit computes `Content-Length` from `body`; remove the header")?;
+        return reject_if(
             options.login != Login::default(),
             "`user`, `password` and `database` are for Redis and SQL; use `headers = { Authorization = \"...\" }`",
         );
     }
-    reject(
+    reject_if(
         request.none.is_some() || !request.refused.is_empty() || !options.unknown.statuses.is_empty(),
         "only HTTP has statuses; list a part of the error message instead, such as `refused = [\"P0001\"]`",
     )?;
-    reject(intent.is_read() && !options.ok_texts.is_empty(), "`ok` has no effect on this read; use `none`")?;
+    reject_if(intent.is_read() && !options.ok_texts.is_empty(), "`ok` has no effect on this read; use `none`")?;
     let Call::Redis(words) = request.call() else { return Ok(()) };
     let command = words[0].as_str().to_ascii_uppercase();
-    reject(
+    reject_if(
         UNSUPPORTED_COMMANDS.contains(&command.as_str()),
         &format!(
             "a request is one command with one reply, so `{command}` is not supported; use `EVAL` or a `[client]`"
         ),
     )?;
-    reject(
-        intent == Intent::Cas && command == "EVAL" && words.get(1).is_some_and(|it| hides_result(it.as_str())),
+    reject_if(
+        intent == Intent::Cas
+            && command == "EVAL"
+            && words.get(1).is_some_and(|script| script_hides_result(script.as_str())),
         "the script must return 1 if it set the value, and 0 if it did not",
     )?;
     let database = options.login.database.as_deref().unwrap_or_default();
-    reject(!database.bytes().all(|byte| byte.is_ascii_digit()), "a Redis `database` is a number, such as \"1\"")
+    reject_if(!database.bytes().all(|byte| byte.is_ascii_digit()), "a Redis `database` is a number, such as \"1\"")
 }
 
 #[cfg(test)]
@@ -171,8 +186,8 @@ mod tests {
     const SQL: &str = "[transactions]\nread.sql = 'SELECT {key}'\nappend.sql = 'INSERT {key} {value}'";
 
     #[test]
-    fn an_ambiguous_request_or_a_key_without_effect_is_refused_with_its_line() {
-        for (table, more, line, expected) in [
+    fn rejects_ambiguous_requests_and_unused_keys_with_a_line_number() {
+        for (table, extra_config, line, expected) in [
             (HTTP, "cas.put = '/{key}/{value}'", 5, "must send `{old}`"),
             (HTTP, "cas.put = '/{old}/{value}'", 5, "in all of them or in none"),
             (HTTP, "write.body = '{old}'", 4, "only `cas`"),
@@ -191,8 +206,8 @@ mod tests {
             ("[set]\nread.get = '/'\nadd.put = '/{value}'", "parts = 2", 3, "`parts` needs `{key}`"),
             ("password = 'a'", HTTP, 2, "`password` has no effect"),
         ] {
-            let (actual_line, reason) = parse(&format!("command = 'a'\n{table}\n{more}")).expect_err(expected);
-            assert!(reason.contains(expected) && actual_line == line, "{more}: line {actual_line}: {reason}");
+            let (actual_line, reason) = parse(&format!("command = 'a'\n{table}\n{extra_config}")).expect_err(expected);
+            assert!(reason.contains(expected) && actual_line == line, "{extra_config}: line {actual_line}: {reason}");
         }
     }
 

@@ -7,85 +7,88 @@ use netsplit_runtime::net::call::CallError;
 use serde_json::Value as Json;
 
 use super::protocol::wire::MAX_ELEMENTS;
-use super::request::{Request, VALUE};
-use super::values::{brief, is_nothing, parse, plain, unreadable};
+use super::request::{Request, VALUE_PLACEHOLDER};
+use super::values::{excerpt, is_absent_value, parse_embedded_json, to_plain_text, unreadable_response_error};
 
 /// Returns the selected part of a response, or null if it is missing. A pattern matches repeatedly if `is_list` is set.
 pub(super) fn select(request: &Request, response: Json, key: &str, is_list: bool) -> Result<Json, CallError> {
     let selected = match &request.value {
-        Some(selector) => find(selector, key, response, is_list)?,
+        Some(selector) => apply_selector(selector, key, response, is_list)?,
         None => response,
     };
-    parse(if request.base64 { decode_base64(selected)? } else { selected })
+    parse_embedded_json(if request.base64 { decode_base64(selected)? } else { selected })
 }
 
 /// Applies a JSON pointer (RFC 6901) or a text pattern.
-pub(super) fn find(selector: &str, key: &str, response: Json, is_list: bool) -> Result<Json, CallError> {
-    let filled = selector.replace("{key}", key);
-    let Some((before, after)) = filled.split_once(VALUE) else {
-        let json = parse(response)?;
-        let json = json.as_str().filter(|_| is_list).and_then(parse_lines).unwrap_or(json);
-        if let Some(text) = json.as_str().filter(|_| !is_nothing(&json)) {
-            return Err(unreadable(format!("expected JSON with a value at {selector}: {}", brief(text))));
+pub(super) fn apply_selector(selector: &str, key: &str, response: Json, is_list: bool) -> Result<Json, CallError> {
+    let expanded_selector = selector.replace("{key}", key);
+    let Some((prefix, suffix)) = expanded_selector.split_once(VALUE_PLACEHOLDER) else {
+        let json = parse_embedded_json(response)?;
+        let json = json.as_str().filter(|_| is_list).and_then(parse_json_lines).unwrap_or(json);
+        if let Some(text) = json.as_str().filter(|_| !is_absent_value(&json)) {
+            return Err(unreadable_response_error(format!(
+                "expected JSON with a value at {selector}: {}",
+                excerpt(text)
+            )));
         }
         let tokens: Vec<String> =
-            filled.split('/').skip(1).map(|it| it.replace("~1", "/").replace("~0", "~")).collect();
-        return follow(json, &tokens);
+            expanded_selector.split('/').skip(1).map(|token| token.replace("~1", "/").replace("~0", "~")).collect();
+        return resolve_pointer(json, &tokens);
     };
     let text = match &response {
-        Json::Array(items) if is_list => items.iter().map(plain).collect::<Vec<_>>().join("\n"),
+        Json::Array(items) if is_list => items.iter().map(to_plain_text).collect::<Vec<_>>().join("\n"),
         Json::Null => return Ok(Json::Null),
-        other => plain(other),
+        other => to_plain_text(other),
     };
-    let mut found = text.lines().flat_map(|line| matches(line, before, after));
+    let mut matched_values = text.lines().flat_map(|line| find_matches(line, prefix, suffix));
     if is_list {
-        return Ok(found.take(MAX_ELEMENTS + 1).collect());
+        return Ok(matched_values.take(MAX_ELEMENTS + 1).collect());
     }
-    match found.next() {
+    match matched_values.next() {
         Some(value) => Ok(value.into()),
         // A page that lists all keys omits the keys that were never written.
-        None if filled != selector || is_nothing(&text.trim().into()) => Ok(Json::Null),
-        None => Err(unreadable(format!("it does not match `{selector}`: {}", brief(&text)))),
+        None if expanded_selector != selector || is_absent_value(&text.trim().into()) => Ok(Json::Null),
+        None => Err(unreadable_response_error(format!("it does not match `{selector}`: {}", excerpt(&text)))),
     }
 }
 
 /// Parses newline-delimited JSON objects as a list.
-fn parse_lines(text: &str) -> Option<Json> {
+fn parse_json_lines(text: &str) -> Option<Json> {
     let lines = text.lines().filter(|line| !line.trim().is_empty()).take(MAX_ELEMENTS + 1);
     lines.map(|line| serde_json::from_str(line).ok().filter(Json::is_object)).collect()
 }
 
-/// Returns the texts between `before` and `after` in a line. An empty `after` matches the end of the line.
-fn matches<'t>(line: &'t str, before: &'t str, after: &'t str) -> impl Iterator<Item = &'t str> {
+/// Returns the texts between `prefix` and `suffix` in a line. An empty `suffix` matches the end of the line.
+fn find_matches<'t>(line: &'t str, prefix: &'t str, suffix: &'t str) -> impl Iterator<Item = &'t str> {
     let mut rest = Some(line);
     std::iter::from_fn(move || {
-        let (_, tail) = rest.take()?.split_once(before)?;
-        if after.is_empty() {
+        let (_, tail) = rest.take()?.split_once(prefix)?;
+        if suffix.is_empty() {
             return Some(tail.trim());
         }
-        let (value, tail) = tail.split_once(after)?;
+        let (value, tail) = tail.split_once(suffix)?;
         rest = Some(tail);
         Some(value.trim())
     })
 }
 
 /// Follows a pointer. `*` selects every element, and so does a member name that is applied to a list.
-fn follow(json: Json, tokens: &[String]) -> Result<Json, CallError> {
+fn resolve_pointer(json: Json, tokens: &[String]) -> Result<Json, CallError> {
     let Some((token, rest)) = tokens.split_first() else { return Ok(json) };
-    match parse(json)? {
+    match parse_embedded_json(json)? {
         Json::Object(mut members) => match members.remove(token) {
-            Some(member) => follow(member, rest),
+            Some(member) => resolve_pointer(member, rest),
             // A list of one object has no brackets in newline-delimited JSON.
             None if token == "*" && rest.first().is_some_and(|name| members.contains_key(name)) => {
-                follow(members.into(), rest)
+                resolve_pointer(members.into(), rest)
             }
-            None if token == "*" => members.into_iter().map(|(_, member)| follow(member, rest)).collect(),
+            None if token == "*" => members.into_iter().map(|(_, member)| resolve_pointer(member, rest)).collect(),
             None => Ok(Json::Null),
         },
         Json::Array(items) => match token.parse::<usize>() {
-            Ok(index) => follow(items.into_iter().nth(index).unwrap_or_default(), rest),
-            Err(_) if token == "*" => items.into_iter().map(|item| follow(item, rest)).collect(),
-            Err(_) => items.into_iter().map(|item| follow_in_element(item, tokens)).collect(),
+            Ok(index) => resolve_pointer(items.into_iter().nth(index).unwrap_or_default(), rest),
+            Err(_) if token == "*" => items.into_iter().map(|item| resolve_pointer(item, rest)).collect(),
+            Err(_) => items.into_iter().map(|item| resolve_pointer_in_element(item, tokens)).collect(),
         },
         _ => Ok(Json::Null),
     }
@@ -93,10 +96,12 @@ fn follow(json: Json, tokens: &[String]) -> Result<Json, CallError> {
 
 /// Applies a member name to an element that is an object, or a list of objects such as a JSON column.
 /// Deeper lists are not searched, which bounds the recursion by the length of the pointer.
-fn follow_in_element(element: Json, tokens: &[String]) -> Result<Json, CallError> {
-    match parse(element)? {
-        Json::Array(items) => items.into_iter().filter(Json::is_object).map(|item| follow(item, tokens)).collect(),
-        object @ Json::Object(_) => follow(object, tokens),
+fn resolve_pointer_in_element(element: Json, tokens: &[String]) -> Result<Json, CallError> {
+    match parse_embedded_json(element)? {
+        Json::Array(items) => {
+            items.into_iter().filter(Json::is_object).map(|item| resolve_pointer(item, tokens)).collect()
+        }
+        object @ Json::Object(_) => resolve_pointer(object, tokens),
         _ => Ok(Json::Null),
     }
 }
@@ -106,11 +111,12 @@ fn decode_base64(json: Json) -> Result<Json, CallError> {
         GeneralPurposeConfig::new().with_decode_padding_mode(DecodePaddingMode::Indifferent);
     match json {
         Json::Array(items) => items.into_iter().map(decode_base64).collect(),
-        Json::String(text) if !is_nothing(&text.trim().into()) => {
+        Json::String(text) if !is_absent_value(&text.trim().into()) => {
             let text = text.trim().trim_matches('"');
             let alphabet = if text.contains(['-', '_']) { &URL_SAFE } else { &STANDARD };
             let bytes = GeneralPurpose::new(alphabet, CONFIG).decode(text);
-            let bytes = bytes.map_err(|error| unreadable(format!("invalid base64: {error}: {}", brief(text))))?;
+            let bytes = bytes
+                .map_err(|error| unreadable_response_error(format!("invalid base64: {error}: {}", excerpt(text))))?;
             Ok(String::from_utf8_lossy(&bytes).into())
         }
         other => Ok(other),
@@ -123,15 +129,20 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use crate::cluster::values::{elements, register};
+    use crate::cluster::values::{decode_list, decode_register};
 
-    fn select(keys: &str, response: Json, is_list: bool) -> Result<Json, CallError> {
-        super::select(&toml::from_str::<Request>(&format!("get = '/'\n{keys}")).unwrap(), response, "k1", is_list)
+    fn select(selector_config: &str, response: Json, is_list: bool) -> Result<Json, CallError> {
+        super::select(
+            &toml::from_str::<Request>(&format!("get = '/'\n{selector_config}")).unwrap(),
+            response,
+            "k1",
+            is_list,
+        )
     }
 
     #[test]
     fn pointers_and_patterns_find_one_value() {
-        for (keys, response, expected) in [
+        for (selector_config, response, expected) in [
             ("value = 'Redirects: {value}'", "Link 3\nRedirects: 17\nBye", Some(17)),
             ("value = '<b>{value}</b>'", "<p><b>17</b><b>3</b>", Some(17)),
             ("value = '{key}={value}'", "k10=3\nk1=17", Some(17)),
@@ -144,8 +155,8 @@ mod tests {
             ("value = '/kvs/0/value'\nbase64 = true", r#"{"header":{}}"#, None),
             ("base64 = true", "\"MTc\"\n", Some(17)),
         ] {
-            let value = register(Some(select(keys, response.into(), false).unwrap()));
-            assert_eq!(value, Ok(expected.map_or(Value::Nil, Value::Int)), "{keys}: {response}");
+            let value = decode_register(Some(select(selector_config, response.into(), false).unwrap()));
+            assert_eq!(value, Ok(expected.map_or(Value::Nil, Value::Int)), "{selector_config}: {response}");
         }
         assert!(select("value = 'Redirects: {value}'", "Clicks: 17".into(), false).is_err());
         assert!(select("value = '/v'", "oops".into(), false).is_err());
@@ -153,16 +164,16 @@ mod tests {
 
     #[test]
     fn a_single_line_of_json_is_a_list_of_one_element() {
-        for keys in ["value = '/*/id'", "value = '/id'"] {
-            let selected = select(keys, json!("{\"id\":1,\"at\":9}\n"), true).unwrap();
-            assert_eq!(elements(Some(selected)), Ok(vec![json!(1)]), "{keys}");
+        for selector_config in ["value = '/*/id'", "value = '/id'"] {
+            let selected = select(selector_config, json!("{\"id\":1,\"at\":9}\n"), true).unwrap();
+            assert_eq!(decode_list(Some(selected)), Ok(vec![json!(1)]), "{selector_config}");
         }
     }
 
     #[test]
     fn pointers_and_patterns_find_every_element() {
         let objects = r#"[{"id":1,"at":9},{"id":2,"at":9}]"#;
-        for (keys, response) in [
+        for (selector_config, response) in [
             ("value = '/*/id'", json!(objects)),
             ("value = '/id'", json!(objects)),
             ("value = '/*/id'", json!([objects])),
@@ -175,8 +186,8 @@ mod tests {
             ("value = '<li>{value}</li>'", json!("<ul><li>1</li><li>2</li></ul>")),
             ("value = 'item-{value}'", json!(["item-1", "item-2"])),
         ] {
-            let selected = select(keys, response.clone(), true).unwrap();
-            assert_eq!(elements(Some(selected)), Ok(vec![json!(1), json!(2)]), "{keys}: {response}");
+            let selected = select(selector_config, response.clone(), true).unwrap();
+            assert_eq!(decode_list(Some(selected)), Ok(vec![json!(1), json!(2)]), "{selector_config}: {response}");
         }
     }
 }

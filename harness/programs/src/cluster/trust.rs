@@ -13,58 +13,63 @@ use serde_json::json;
 use sha2::{Digest, Sha256};
 
 use super::lines::ClientProgram;
-use super::ready_made::{READY_MADE, RELEASED};
+use super::ready_made::{BUILT_IN_CLUSTERS, LEGACY_CLUSTERS};
 use super::request::Request;
 use super::request_config::{Login, Matchers, RequestOptions};
 use super::route::Discover;
 use super::workloads::{Counter, Lists, Registers, Set, Transactions};
-use super::{ClusterView, ExtraNodes, NodeOverride, NotAllowed, ProgramCluster};
+use super::{ClusterView, ExtraNodes, NodeOverride, ProgramCluster, ProgramsNotAllowedError};
 use crate::maelstrom::Maelstrom;
-use crate::untrusted::{quoted, shown};
+use crate::untrusted::{sanitize, shell_quote};
 
 /// What this process may run.
-static ALLOWED: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
+static ALLOWED_FINGERPRINTS: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
 
 impl ClusterView<'_> {
     /// Lets this process run its programs.
     pub(crate) fn allow(&self) {
-        ALLOWED.lock().unwrap_or_else(PoisonError::into_inner).insert(self.fingerprint());
+        ALLOWED_FINGERPRINTS.lock().unwrap_or_else(PoisonError::into_inner).insert(self.fingerprint());
     }
 
     /// Lets every later process of this user run them, too. Where nothing can be written, later ones ask again.
-    pub(crate) fn remember(&self) {
-        let Some(file) = remembered(&self.fingerprint()).filter(|file| !file.exists()) else { return };
-        let folder = file.parent().expect("the file has a parent directory");
+    pub(crate) fn persist_approval(&self) {
+        let Some(file) = approval_path(&self.fingerprint()).filter(|file| !file.exists()) else { return };
+        let dir = file.parent().expect("the file has a parent directory");
         // A cluster that is not remembered is asked about again.
-        let _ = fs::create_dir_all(folder).and_then(|()| fs::write(&file, self.commands().join("\n") + "\n"));
+        let _ = fs::create_dir_all(dir).and_then(|()| fs::write(&file, self.display_commands().join("\n") + "\n"));
     }
 
     /// An `Err` unless this user has chosen to run its programs.
-    pub(crate) fn check_allowed(&self) -> Result<(), NotAllowed> {
+    pub(crate) fn check_allowed(&self) -> Result<(), ProgramsNotAllowedError> {
         let fingerprint = self.fingerprint();
-        let is_allowed = || ALLOWED.lock().unwrap_or_else(PoisonError::into_inner).contains(&fingerprint);
+        let is_allowed = || ALLOWED_FINGERPRINTS.lock().unwrap_or_else(PoisonError::into_inner).contains(&fingerprint);
         // How and when they run is the user's choice, and what runs is ours. Older capsules lack some requests.
-        let as_chosen = |ours: ProgramCluster| ProgramCluster {
+        let with_user_settings = |built_in: ProgramCluster| ProgramCluster {
             real_time: self.real_time,
             date: self.date.clone(),
-            discover: ours.discover.filter(|_| self.discover.is_some()),
-            leader: ours.leader.filter(|_| self.leader.is_some()),
+            discover: built_in.discover.filter(|_| self.discover.is_some()),
+            leader: built_in.leader.filter(|_| self.leader.is_some()),
             timeouts: self.timeouts.clone(),
             rate: self.rate,
             quiet: self.quiet,
             tolerates: self.tolerates.clone(),
-            ..ours
+            ..built_in
         };
-        let is_ours = || READY_MADE.iter().chain(RELEASED).any(|one| as_chosen(one.cluster()) == *self.0);
-        if is_allowed() || is_ours() || remembered(&fingerprint).is_some_and(|file| file.is_file()) {
+        let is_built_in = || {
+            BUILT_IN_CLUSTERS
+                .iter()
+                .chain(LEGACY_CLUSTERS)
+                .any(|candidate| with_user_settings(candidate.cluster()) == *self.0)
+        };
+        if is_allowed() || is_built_in() || approval_path(&fingerprint).is_some_and(|file| file.is_file()) {
             return Ok(());
         }
-        let commands: Vec<String> = self.commands().iter().map(|command| format!("`{command}`")).collect();
-        let shared = match self.share.as_slice() {
+        let commands: Vec<String> = self.display_commands().iter().map(|command| format!("`{command}`")).collect();
+        let share_notice = match self.share.as_slice() {
             [] => String::new(),
-            directories => format!(", with write access to {}", shown(&directories.join(", "), 1000)),
+            directories => format!(", with write access to {}", sanitize(&directories.join(", "), 1000)),
         };
-        Err(NotAllowed(shown(&commands.join(", "), 1000) + &shared))
+        Err(ProgramsNotAllowedError(sanitize(&commands.join(", "), 1000) + &share_notice))
     }
 
     /// All that decides what its programs do on this machine.
@@ -115,20 +120,21 @@ impl ClusterView<'_> {
             promises: _,
             tolerates: _,
         } = self.0;
-        let all = json!([self.here(), command, prepare, client, environment, files, node, also, peer, separator, port]);
+        let hash_input =
+            json!([self.config_dir(), command, prepare, client, environment, files, node, also, peer, separator, port]);
         // What was remembered without `copy` stays so.
-        let all = if copy.is_empty() { all } else { json!([all, copy]) };
-        let all = if share.is_empty() { all } else { json!([all, { "share": share }]) };
-        format!("{:x}", Sha256::digest(all.to_string()))
+        let hash_input = if copy.is_empty() { hash_input } else { json!([hash_input, copy]) };
+        let hash_input = if share.is_empty() { hash_input } else { json!([hash_input, { "share": share }]) };
+        format!("{:x}", Sha256::digest(hash_input.to_string()))
     }
 
     /// Its commands, for people.
-    fn commands(&self) -> Vec<String> {
-        let here = self.here().display().to_string();
+    fn display_commands(&self) -> Vec<String> {
+        let config_dir = self.config_dir().display().to_string();
         let words = |command: &super::words::Words<_>| {
             let words = command
                 .iter()
-                .map(|word: &super::template::Template<_>| quoted(&word.as_str().replace("{here}", &here)));
+                .map(|word: &super::template::Template<_>| shell_quote(&word.as_str().replace("{here}", &config_dir)));
             words.collect::<Vec<_>>().join(" ")
         };
         self.all_commands().map(words).collect()
@@ -170,7 +176,7 @@ const fn classify_nested_keys() {
                  value: _,
                  base64: _,
              }: Request| ();
-    let _ = |RequestOptions { ok_texts: _, refused_texts: _, more_none: _, unknown: _, login: _ }: RequestOptions| ();
+    let _ = |RequestOptions { ok_texts: _, refused_texts: _, extra_none: _, unknown: _, login: _ }: RequestOptions| ();
     let _ = |Login { user: _, password: _, database: _ }: Login| ();
     let _ = |Matchers { statuses: _, texts: _ }: Matchers| ();
     let _ = |Maelstrom {
@@ -192,8 +198,8 @@ const fn classify_nested_keys() {
 const _: () = classify_nested_keys();
 
 /// The file that says that a cluster is remembered; `None` where the user has no folder.
-fn remembered(fingerprint: &str) -> Option<PathBuf> {
-    let named = |variable: &str| std::env::var_os(variable).map(PathBuf::from).filter(|folder| folder.is_absolute());
-    let state = named("XDG_STATE_HOME").or_else(|| Some(named("HOME")?.join(".local/state")))?;
-    Some(state.join("netsplit/programs").join(fingerprint))
+fn approval_path(fingerprint: &str) -> Option<PathBuf> {
+    let dir_from_env = |variable: &str| std::env::var_os(variable).map(PathBuf::from).filter(|dir| dir.is_absolute());
+    let state_dir = dir_from_env("XDG_STATE_HOME").or_else(|| Some(dir_from_env("HOME")?.join(".local/state")))?;
+    Some(state_dir.join("netsplit/programs").join(fingerprint))
 }

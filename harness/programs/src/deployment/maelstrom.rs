@@ -5,34 +5,36 @@ use std::time::Duration;
 
 use netsplit_checker::{Checker, Evidence, Value};
 use netsplit_runtime::net::Net;
-use netsplit_runtime::node::dice::dice;
-use netsplit_workloads::{Client, Promise, Script, Shape, Workload};
+use netsplit_runtime::node::dice::labeled_rng;
+use netsplit_workloads::{Client, ConsistencyGuarantee, Script, Shape, Workload};
 use turmoil::Sim;
 
-use super::programs::Described;
-use crate::cluster::{ClusterView, NotAllowed, ProgramCluster};
+use super::programs::ProgramDeployment;
+use crate::cluster::{ClusterView, ProgramCluster, ProgramsNotAllowedError};
 use crate::maelstrom::nemesis::PARTITION;
-use crate::maelstrom::speech::Setting;
-use crate::maelstrom::{Maelstrom, checkers, client, command_line, hearsay, services, workloads};
+use crate::maelstrom::session::MaelstromProtocol;
+use crate::maelstrom::{Maelstrom, checkers, client, command_line, delivery_trace, services, workloads};
 use crate::recording::error_kinds::ErrorKinds;
 use crate::recording::{EarlyEnd, Mistake, Panicked, Recording};
-use crate::untrusted::quoted;
-use netsplit_core::deployment::{Deployment, Installed, MessageProtocol, RECOVERY, Runs, Settings, Size, Timing};
+use crate::untrusted::shell_quote;
+use netsplit_core::deployment::{
+    Deployment, InstalledPrograms, MIN_RECOVERY_TIME, MessageProtocol, RunParams, RunSelection, Settings, Timing,
+};
 
 /// The programs of this description, and what their clients do.
-pub(super) struct Speaking<'c> {
+pub(super) struct MaelstromDeployment<'c> {
     pub(super) cluster: &'c ProgramCluster,
     pub(super) options: &'c Maelstrom,
 }
 
-impl Speaking<'_> {
+impl MaelstromDeployment<'_> {
     /// What it has in common with all programs.
-    fn described(&self) -> Described<'_> {
-        Described(ClusterView(self.cluster))
+    fn base_deployment(&self) -> ProgramDeployment<'_> {
+        ProgramDeployment(ClusterView(self.cluster))
     }
 }
 
-impl Deployment for Speaking<'_> {
+impl Deployment for MaelstromDeployment<'_> {
     fn settings(&self) -> Settings {
         Settings {
             nemesis_overrides: &[PARTITION],
@@ -43,33 +45,33 @@ impl Deployment for Speaking<'_> {
             checks_exits: false,
             // The nodes do not have to communicate, and then a partition has no effect.
             requires_effective_fault: false,
-            ..self.described().settings()
+            ..self.base_deployment().settings()
         }
     }
 
     fn flaw(&self) -> Option<String> {
-        self.described().flaw()
+        self.base_deployment().flaw()
     }
 
     fn spared(&self, family: &str) -> Option<String> {
-        self.described().spared(family)
+        self.base_deployment().spared(family)
     }
 
     fn timing(&self, rate: u32, clients: usize, has_setup: bool) -> Timing {
         let tick_ms = Maelstrom::tick_ms(rate, clients);
         Timing {
-            recovery: RECOVERY,
+            recovery: MIN_RECOVERY_TIME,
             deadline: self.options.deadline(),
             tick_ms,
             // Clients are close to the nodes.
             client_link_ms: Some(tick_ms),
             node_link_ms: Some(self.options.link_ms()),
-            ..self.described().timing(rate, clients, has_setup)
+            ..self.base_deployment().timing(rate, clients, has_setup)
         }
     }
 
     fn scripts(&self, _workload: &Workload, seed: u64, shape: &Shape) -> Vec<Script> {
-        workloads::scripts(self.options, &mut dice(seed, workloads::of(self.options.workload).name), shape)
+        workloads::scripts(self.options, &mut labeled_rng(seed, workloads::for_kind(self.options.workload).name), shape)
     }
 
     fn client(
@@ -83,12 +85,17 @@ impl Deployment for Speaking<'_> {
         client::client(self.options, &net, deadline)
     }
 
-    fn checkers(&self, _workload: &Workload, promise: Promise, errors: &ErrorKinds) -> Vec<Box<dyn Checker>> {
+    fn checkers(
+        &self,
+        _workload: &Workload,
+        promise: ConsistencyGuarantee,
+        errors: &ErrorKinds,
+    ) -> Vec<Box<dyn Checker>> {
         checkers::checkers(self.options, promise, errors)
     }
 
-    fn programs(&self, run: &Size<'_>) -> Result<Option<Installed>, NotAllowed> {
-        let Some(mut installed) = self.described().programs(run)? else { return Ok(None) };
+    fn programs(&self, run: &RunParams<'_>) -> Result<Option<InstalledPrograms>, ProgramsNotAllowedError> {
+        let Some(mut installed) = self.base_deployment().programs(run)? else { return Ok(None) };
         if run.tick_ms == Maelstrom::SHORT_TICK_MS {
             // With one processor Go is up to 20 ms late with each line that it waited for, and with two it takes twice the time of this
             // machine: it gets them where clients ask often.
@@ -96,8 +103,8 @@ impl Deployment for Speaking<'_> {
                 program.environment.entry("GOMAXPROCS".to_owned()).or_insert_with(|| "2".to_owned());
             }
         }
-        let protocol = Rc::new(Setting::new(self.options.clone(), run.nodes, run.seed));
-        Ok(Some(Installed { protocol: Some(protocol), ..installed }))
+        let protocol = Rc::new(MaelstromProtocol::new(self.options.clone(), run.nodes, run.seed));
+        Ok(Some(InstalledPrograms { protocol: Some(protocol), ..installed }))
     }
 
     fn message_protocol(&self) -> Option<&dyn MessageProtocol> {
@@ -105,33 +112,33 @@ impl Deployment for Speaking<'_> {
     }
 }
 
-impl MessageProtocol for Speaking<'_> {
-    fn command(&self, runs: &Runs<'_>) -> Option<String> {
+impl MessageProtocol for MaelstromDeployment<'_> {
+    fn command(&self, runs: &RunSelection<'_>) -> Option<String> {
         let ProgramCluster { file: None, command, nodes, .. } = self.cluster else { return None };
-        let words = command.iter().map(|word| quoted(&word.fill(|name| format!("{{{name}}}"))));
-        let Runs { size, nemesis, seeds } = runs;
-        Some(command_line::of(self.options, &words.collect::<Vec<_>>(), *nodes, *size, (nemesis, seeds)))
+        let words = command.iter().map(|word| shell_quote(&word.fill(|name| format!("{{{name}}}"))));
+        let RunSelection { size, nemesis, seeds } = runs;
+        Some(command_line::build(self.options, &words.collect::<Vec<_>>(), *nodes, *size, (nemesis, seeds)))
     }
 
     fn start_services(&self, sim: &mut Sim<'_>, seed: u64, net: &dyn Fn(&str) -> Net) {
         services::start(sim, self.options, seed, net);
     }
 
-    fn mistake(&self, end: &Panicked, at: Duration) -> Option<Mistake> {
-        let EarlyEnd::Excess(text) = &end.end else { return None };
+    fn mistake(&self, early_exit: &Panicked, at: Duration) -> Option<Mistake> {
+        let EarlyEnd::Excess(text) = &early_exit.end else { return None };
         let text = format!("was killed: {text}; a node that waits should block on a read or sleep");
-        Some(Mistake { at, node: end.location.clone(), kind: "excess", text })
+        Some(Mistake { at, node: early_exit.location.clone(), kind: "excess", text })
     }
 
     fn explain(&self, evidence: &mut Evidence, recording: &Recording) {
-        hearsay::add(evidence, recording);
+        delivery_trace::explain_lost_element(evidence, recording);
     }
 
     fn in_messages(&self, value: &Value) -> Vec<String> {
-        hearsay::numbers(value)
+        delivery_trace::written_numbers(value)
     }
 
-    fn is_message(&self, logged: &str) -> bool {
-        ["\"type\"", "'type'", ":type=>"].iter().any(|field| logged.contains(field))
+    fn is_message(&self, log_line: &str) -> bool {
+        ["\"type\"", "'type'", ":type=>"].iter().any(|field| log_line.contains(field))
     }
 }

@@ -21,17 +21,17 @@ use netsplit_runtime::system::System;
 use netsplit_workloads::Workload;
 
 use crate::cluster::node_program::NodeProgram;
-use crate::cluster::ready_made::READY_MADE;
+use crate::cluster::ready_made::BUILT_IN_CLUSTERS;
 use crate::cluster::request::Request;
-use crate::cluster::{self, ClusterView, ProgramCluster, Programs, lines};
-use maelstrom::Speaking;
-use programs::Described;
+use crate::cluster::{self, ClusterView, ProgramCluster, ProgramDigests, lines};
+use maelstrom::MaelstromDeployment;
+use programs::ProgramDeployment;
 
 inventory::submit! {
     ProgramPlugin {
-        support: &Support,
-        servers: READY_MADE,
-        lines: LineProtocol { request: lines::question, response: lines::answer, responder: lines::answerer },
+        support: &ProgramSupportImpl,
+        servers: BUILT_IN_CLUSTERS,
+        lines: LineProtocol { request: lines::format_request, response: lines::parse_response, responder: lines::responding_node },
     }
 }
 
@@ -40,15 +40,15 @@ inventory::submit! { ProgramDeployments(deploy) }
 /// Returns the deployment that runs a config.
 fn deploy(cluster: &ProgramCluster) -> Box<dyn Deployment + '_> {
     match &cluster.maelstrom {
-        None => Box::new(Described(ClusterView(cluster))),
-        Some(options) => Box::new(Speaking { cluster, options }),
+        None => Box::new(ProgramDeployment(ClusterView(cluster))),
+        Some(options) => Box::new(MaelstromDeployment { cluster, options }),
     }
 }
 
 /// This crate's implementation of [`ProgramSupport`].
-struct Support;
+struct ProgramSupportImpl;
 
-impl ProgramSupport for Support {
+impl ProgramSupport for ProgramSupportImpl {
     fn parse(&self, text: &str) -> Result<ProgramCluster, (usize, String)> {
         cluster::parse(text)
     }
@@ -65,8 +65,8 @@ impl ProgramSupport for Support {
         ClusterView(cluster).programs(nodes, seed)
     }
 
-    fn identity(&self, cluster: &ProgramCluster) -> Programs {
-        ClusterView(cluster).identity()
+    fn identity(&self, cluster: &ProgramCluster) -> ProgramDigests {
+        ClusterView(cluster).program_digests()
     }
 
     fn allow(&self, cluster: &ProgramCluster) {
@@ -74,7 +74,7 @@ impl ProgramSupport for Support {
     }
 
     fn remember(&self, cluster: &ProgramCluster) {
-        ClusterView(cluster).remember();
+        ClusterView(cluster).persist_approval();
     }
 
     fn number_reader(

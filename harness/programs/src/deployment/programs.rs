@@ -6,17 +6,19 @@ use std::time::Duration;
 use futures::FutureExt;
 use futures::future::LocalBoxFuture;
 use netsplit_runtime::net::Net;
-use netsplit_runtime::node::dice::dice;
-use netsplit_workloads::load::Keys;
+use netsplit_runtime::node::dice::labeled_rng;
+use netsplit_workloads::load::KeyDistribution;
 use netsplit_workloads::{Client, Script, Shape, Workload};
 
-use crate::cluster::{ClusterView, NO_REPLAY, NotAllowed, ProgramCluster, Run};
-use netsplit_core::deployment::{Attempt, Deployment, Installed, RECOVERY, Server, Settings, Size, TICK_MS, Timing};
+use crate::cluster::{ClusterView, NO_REPLAY_REASON, ProgramCluster, ProgramsNotAllowedError, RunContext};
+use netsplit_core::deployment::{
+    Attempt, DEFAULT_TICK_MS, Deployment, InstalledPrograms, MIN_RECOVERY_TIME, RunParams, Server, Settings, Timing,
+};
 
 /// The programs of this description.
-pub(super) struct Described<'c>(pub(super) ClusterView<'c>);
+pub(super) struct ProgramDeployment<'c>(pub(super) ClusterView<'c>);
 
-impl Deployment for Described<'_> {
+impl Deployment for ProgramDeployment<'_> {
     fn settings(&self) -> Settings {
         Settings {
             default_nodes: self.0.nodes,
@@ -24,7 +26,7 @@ impl Deployment for Described<'_> {
             calm_permille: 1000,
             uses_server_fault_mix: true,
             has_tcp_backoff: true,
-            no_replay_reason: self.0.real_time.then_some(NO_REPLAY),
+            no_replay_reason: self.0.real_time.then_some(NO_REPLAY_REASON),
             uses_engine: true,
             has_expensive_runs: true,
             needs_startup_time: true,
@@ -41,28 +43,28 @@ impl Deployment for Described<'_> {
     }
 
     fn flaw(&self) -> Option<String> {
-        self.0.flaw().map(|flaw| flaw.reason)
+        self.0.validation_error().map(|error| error.reason)
     }
 
     fn spared(&self, family: &str) -> Option<String> {
-        (!self.0.can_have(family))
+        (!self.0.supports_fault_family(family))
             .then(|| format!("`{family}` faults are not supported with --real-time; choose another nemesis"))
     }
 
     fn timing(&self, _rate: u32, _clients: usize, _has_setup: bool) -> Timing {
         let ProgramCluster { start, quiet, deadline, .. } = *self.0;
         // A server that needs long to agree may need several tries to take a member back.
-        let recovery = quiet.saturating_mul(3).clamp(RECOVERY, Duration::from_mins(1));
-        Timing { start, quiet, recovery, deadline, tick_ms: TICK_MS, client_link_ms: None, node_link_ms: None }
+        let recovery = quiet.saturating_mul(3).clamp(MIN_RECOVERY_TIME, Duration::from_mins(1));
+        Timing { start, quiet, recovery, deadline, tick_ms: DEFAULT_TICK_MS, client_link_ms: None, node_link_ms: None }
     }
 
     fn scripts(&self, workload: &Workload, seed: u64, shape: &Shape) -> Vec<Script> {
-        let rng = &mut dice(seed, workload.name);
+        let rng = &mut labeled_rng(seed, workload.name);
         let scripts = match self.0.keys(workload, seed) {
             Some((keys, generate)) => generate(rng, shape, keys),
             None => (workload.generate)(rng, shape),
         };
-        self.0.fitted(workload.name, scripts)
+        self.0.adapt_scripts(workload.name, scripts)
     }
 
     fn client(
@@ -76,17 +78,18 @@ impl Deployment for Described<'_> {
         self.0.client(workload.name, nodes, &net, deadline, self.0.client_version(plan_format))
     }
 
-    fn programs(&self, run: &Size<'_>) -> Result<Option<Installed>, NotAllowed> {
+    fn programs(&self, run: &RunParams<'_>) -> Result<Option<InstalledPrograms>, ProgramsNotAllowedError> {
         let cluster = &self.0;
         cluster.check_allowed()?;
         let mounts = cluster.mounts(run.plan_format);
-        let values = Run { nodes: run.nodes, seed: run.seed, here: &mounts.path_in_node(cluster.here()) };
-        let nodes = cluster.programs_in(values);
-        Ok(Some(Installed {
-            clients: cluster.client_programs(run.workload, values, run.clients),
+        let run_params =
+            RunContext { nodes: run.nodes, seed: run.seed, config_dir: &mounts.path_in_node(cluster.config_dir()) };
+        let nodes = cluster.programs_for_run(run_params);
+        Ok(Some(InstalledPrograms {
+            clients: cluster.client_programs(run.workload, run_params, run.clients),
             port: cluster.port,
-            in_real_time: cluster.real_time.then(|| cluster.ports(&nodes)),
-            clocks_begin: cluster.clocks_begin(),
+            real_time_ports: cluster.real_time.then(|| cluster.ports(&nodes)),
+            initial_clock_time: cluster.initial_clock_time(),
             protocol: None,
             mounts,
             nodes,
@@ -98,16 +101,16 @@ impl Deployment for Described<'_> {
     }
 }
 
-impl Server for Described<'_> {
+impl Server for ProgramDeployment<'_> {
     fn timeouts(&self) -> Vec<Duration> {
         self.0.timeouts.iter().flatten().map(|timeout| timeout.0).collect()
     }
 
-    fn clients_and_rate(&self, seed: u64, usual: (usize, u32)) -> (usize, u32) {
-        self.0.clients_and_rate(seed, usual)
+    fn clients_and_rate(&self, seed: u64, defaults: (usize, u32)) -> (usize, u32) {
+        self.0.clients_and_rate(seed, defaults)
     }
 
-    fn keys(&self, workload: &Workload, seed: u64) -> Option<Keys> {
+    fn keys(&self, workload: &Workload, seed: u64) -> Option<KeyDistribution> {
         self.0.keys(workload, seed).map(|(keys, _)| keys)
     }
 
@@ -122,6 +125,6 @@ impl Server for Described<'_> {
         node: &'a Arc<str>,
         deadline: Duration,
     ) -> LocalBoxFuture<'a, Option<Arc<str>>> {
-        self.0.ask_leader(net, nodes, node, deadline).boxed_local()
+        self.0.query_leader(net, nodes, node, deadline).boxed_local()
     }
 }

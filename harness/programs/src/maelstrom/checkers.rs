@@ -8,43 +8,47 @@ use netsplit_checker::pn_counter::PnCounter;
 use netsplit_checker::set_full::SetFull;
 use netsplit_checker::unique::Unique;
 use netsplit_checker::{Actor, Cause, Checker, Evidence, History, Kind as Event, Outcome, Value, Verdict};
-use netsplit_workloads::Promise;
+use netsplit_workloads::ConsistencyGuarantee;
 
 use super::Maelstrom;
 use super::options::Kind;
 use crate::recording::error_kinds::{ErrorKind, ErrorKinds};
 
 /// Returns the checkers for a history whose clients classified these `errors`.
-pub(crate) fn checkers(options: &Maelstrom, promise: Promise, errors: &ErrorKinds) -> Vec<Box<dyn Checker>> {
+pub(crate) fn checkers(
+    options: &Maelstrom,
+    promise: ConsistencyGuarantee,
+    errors: &ErrorKinds,
+) -> Vec<Box<dyn Checker>> {
     let settled_from = Some(promise.settled_from);
     let set = SetFull { linearizable: false, settled_from };
     let mut checkers: Vec<Box<dyn Checker>> = match options.workload {
-        Kind::Echo => vec![Box::new(Echo)],
+        Kind::Echo => vec![Box::new(EchoChecker)],
         Kind::UniqueIds => vec![Box::new(Unique)],
-        Kind::Broadcast => vec![Box::new(Broadcast(set))],
+        Kind::Broadcast => vec![Box::new(BroadcastChecker(set))],
         Kind::GSet => vec![Box::new(set)],
         Kind::GCounter | Kind::PnCounter => vec![Box::new(PnCounter { initial: 0, settled_from })],
-        Kind::LinKv => (super::workloads::of(options.workload).checkers)(promise),
-        Kind::TxnListAppend => isolation(options, "list-append"),
-        Kind::TxnRwRegister => isolation(options, "rw-register"),
-        Kind::Kafka => vec![Box::new(Logs)],
+        Kind::LinKv => (super::workloads::for_kind(options.workload).checkers)(promise),
+        Kind::TxnListAppend => isolation_checkers(options, "list-append"),
+        Kind::TxnRwRegister => isolation_checkers(options, "rw-register"),
+        Kind::Kafka => vec![Box::new(KafkaChecker)],
     };
-    checkers.push(Box::new(Answered(errors.clone())));
-    if let Some(least_ppm) = options.availability_ppm {
-        checkers.push(Box::new(Availability { least_ppm }));
+    checkers.push(Box::new(SuccessChecker(errors.clone())));
+    if let Some(min_ppm) = options.availability_ppm {
+        checkers.push(Box::new(AvailabilityChecker { min_ppm }));
     }
     checkers
 }
 
-fn isolation(options: &Maelstrom, name: &'static str) -> Vec<Box<dyn Checker>> {
-    let level = |level: &String| Box::new(Isolation { name, level: level.clone() }) as Box<dyn Checker>;
+fn isolation_checkers(options: &Maelstrom, name: &'static str) -> Vec<Box<dyn Checker>> {
+    let level = |level: &String| Box::new(IsolationChecker { name, level: level.clone() }) as Box<dyn Checker>;
     options.consistency_models.iter().map(level).collect()
 }
 
 /// Whether each value came back.
-struct Echo;
+struct EchoChecker;
 
-impl Checker for Echo {
+impl Checker for EchoChecker {
     fn name(&self) -> &'static str {
         "echo"
     }
@@ -53,16 +57,16 @@ impl Checker for Echo {
         let Ok(operations) = history.operations() else {
             return Verdict::Unknown(Cause::Undecided("the history's invocations and completions do not match".into()));
         };
-        let answered = operations.iter().filter(|operation| matches!(operation.outcome(), Outcome::Ok(_)));
+        let successes = operations.iter().filter(|operation| matches!(operation.outcome(), Outcome::Ok(_)));
         // An answer with another value is none: its node is told of it.
-        if answered.count() == 0 { Verdict::vacuous("no `echo` request succeeded") } else { Verdict::VALID }
+        if successes.count() == 0 { Verdict::vacuous("no `echo` request succeeded") } else { Verdict::VALID }
     }
 }
 
 /// A set to which `broadcast` adds.
-struct Broadcast(SetFull);
+struct BroadcastChecker(SetFull);
 
-impl Checker for Broadcast {
+impl Checker for BroadcastChecker {
     fn name(&self) -> &'static str {
         self.0.name()
     }
@@ -81,9 +85,9 @@ impl Checker for Broadcast {
 }
 
 /// Logs. Whoever polls them from their beginning at the end is a new consumer: it knows nothing of what its client polled before.
-struct Logs;
+struct KafkaChecker;
 
-impl Checker for Logs {
+impl Checker for KafkaChecker {
     fn name(&self) -> &'static str {
         "kafka"
     }
@@ -92,7 +96,7 @@ impl Checker for Logs {
         let mut history = history.clone();
         for event in history.events.iter_mut().filter(|event| !event.key.is_nil()) {
             if let Actor::Process(process) = &mut event.process {
-                *process += LAST_CONSUMERS;
+                *process += FINAL_CONSUMER_OFFSET;
             }
             event.key = Value::Nil;
         }
@@ -101,32 +105,32 @@ impl Checker for Logs {
 }
 
 /// More than there are processes in any run.
-const LAST_CONSUMERS: u64 = 1 << 40;
+const FINAL_CONSUMER_OFFSET: u64 = 1 << 40;
 
 /// Transactions at a level of isolation.
-struct Isolation {
+struct IsolationChecker {
     name: &'static str,
     level: String,
 }
 
-impl Checker for Isolation {
+impl Checker for IsolationChecker {
     fn name(&self) -> &'static str {
         self.name
     }
 
     fn check(&self, history: &History) -> Verdict {
-        let judged = judge(&format!("{}/{}", self.name, self.level), None, history, Options::default());
-        judged.map_or_else(|error| Verdict::Unknown(Cause::Undecided(error.to_string())), |judged| judged.verdict)
+        let result = judge(&format!("{}/{}", self.name, self.level), None, history, Options::default());
+        result.map_or_else(|error| Verdict::Unknown(Cause::Undecided(error.to_string())), |result| result.verdict)
     }
 }
 
 /// Whether every kind of request was ever answered, as Maelstrom's `stats` has it: a node that stays silent shows nothing wrong.
-struct Answered(ErrorKinds);
+struct SuccessChecker(ErrorKinds);
 
 /// A compare-and-set counts as unsupported after this many errors, if it never succeeded and never reported a mismatch.
 const MIN_CAS_ERRORS: usize = 10;
 
-impl Checker for Answered {
+impl Checker for SuccessChecker {
     fn name(&self) -> &'static str {
         "answers"
     }
@@ -135,66 +139,68 @@ impl Checker for Answered {
         let mut kinds: Vec<(&str, u64, bool)> = Vec::new();
         for event in history.events.iter().filter(|event| matches!(event.process, Actor::Process(_))) {
             match kinds.iter_mut().find(|(f, ..)| *f == &*event.f) {
-                Some((.., answered)) => *answered |= event.kind == Event::Ok,
+                Some((.., succeeded)) => *succeeded |= event.kind == Event::Ok,
                 None => kinds.push((&event.f, event.index, false)),
             }
         }
-        let silent = kinds.iter().filter(|(.., answered)| !answered);
+        let failed_kinds = kinds.iter().filter(|(.., succeeded)| !succeeded);
         // A compare-and-set may be refused for good reasons each time.
         let cas_errors = history.events.iter().filter(|event| &*event.f == "cas" && event.kind != Event::Invoke);
         let cas_errors: Vec<ErrorKind> =
             cas_errors.filter_map(|event| Some(self.0.get(event.error.as_deref()?)?.kind)).collect();
-        let may_work = cas_errors.len() < MIN_CAS_ERRORS || cas_errors.contains(&ErrorKind::Mismatch);
-        let found = silent.filter(|(f, ..)| *f != "cas" || !may_work).map(|(f, first, _)| {
-            let why = history.events.iter().find(|event| &*event.f == *f && event.kind != Event::Invoke);
-            let why = why.and_then(|event| event.error.as_deref()).unwrap_or("the run ended before a response arrived");
+        let cas_may_work = cas_errors.len() < MIN_CAS_ERRORS || cas_errors.contains(&ErrorKind::Mismatch);
+        let violations = failed_kinds.filter(|(f, ..)| *f != "cas" || !cas_may_work).map(|(f, first_index, _)| {
+            let reason = history.events.iter().find(|event| &*event.f == *f && event.kind != Event::Invoke);
+            let reason =
+                reason.and_then(|event| event.error.as_deref()).unwrap_or("the run ended before a response arrived");
             Evidence {
                 anomaly: "never-answered".into(),
                 summary: format!("no `{f}` request succeeded on any node"),
-                operations: vec![*first],
-                steps: vec![format!("The first such request was #{first}: {why}")],
-                culprit: Some(*first),
+                operations: vec![*first_index],
+                steps: vec![format!("The first such request was #{first_index}: {reason}")],
+                culprit: Some(*first_index),
                 ..Evidence::default()
             }
         });
-        let found: Vec<Evidence> = found.collect();
-        if found.is_empty() { Verdict::VALID } else { Verdict::Invalid(found) }
+        let violations: Vec<Evidence> = violations.collect();
+        if violations.is_empty() { Verdict::VALID } else { Verdict::Invalid(violations) }
     }
 }
 
 /// Whether enough requests were answered with success.
-struct Availability {
-    least_ppm: u32,
+struct AvailabilityChecker {
+    min_ppm: u32,
 }
 
-impl Checker for Availability {
+impl Checker for AvailabilityChecker {
     fn name(&self) -> &'static str {
         "availability"
     }
 
     fn check(&self, history: &History) -> Verdict {
         let count = |kind: Event| {
-            let of_clients = history.events.iter().filter(|event| matches!(event.process, Actor::Process(_)));
-            of_clients.filter(|event| event.kind == kind).count() as u64
+            let client_events = history.events.iter().filter(|event| matches!(event.process, Actor::Process(_)));
+            client_events.filter(|event| event.kind == kind).count() as u64
         };
-        let (asked, answered) = (count(Event::Invoke), count(Event::Ok));
-        if answered * 1_000_000 >= asked * u64::from(self.least_ppm) {
+        let (invoked_count, ok_count) = (count(Event::Invoke), count(Event::Ok));
+        if ok_count * 1_000_000 >= invoked_count * u64::from(self.min_ppm) {
             return Verdict::VALID;
         }
         let percent = |ppm: u64| format!("{}.{:02}%", ppm / 10_000, ppm / 100 % 100);
-        let failed = history
+        let first_failure = history
             .events
             .iter()
             .find(|event| matches!(event.kind, Event::Fail | Event::Info) && event.error.is_some());
-        let first = failed.map(|event| format!("The first error was: {}", event.error.as_deref().unwrap_or_default()));
+        let first_error =
+            first_failure.map(|event| format!("The first error was: {}", event.error.as_deref().unwrap_or_default()));
         Verdict::Invalid(vec![Evidence {
             anomaly: "unavailable".into(),
             summary: format!(
-                "only {answered} of {asked} requests succeeded ({}), but the required availability is {}",
-                percent(answered * 1_000_000 / asked.max(1)),
-                percent(self.least_ppm.into())
+                "only {ok_count} of {invoked_count} requests succeeded ({}), but the required availability is {}",
+                percent(ok_count * 1_000_000 / invoked_count.max(1)),
+                percent(self.min_ppm.into())
             ),
-            steps: first.into_iter().collect(),
+            steps: first_error.into_iter().collect(),
             ..Evidence::default()
         }])
     }

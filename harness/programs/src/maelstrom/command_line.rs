@@ -8,49 +8,53 @@ use clap::ValueEnum;
 use super::Maelstrom;
 
 /// What a flag's value is called.
-fn name(value: &impl ValueEnum) -> String {
+fn value_name(value: &impl ValueEnum) -> String {
     value.to_possible_value().map(|value| value.get_name().to_owned()).unwrap_or_default()
 }
 
 /// The command for a nemesis and seeds, of a program with its arguments on so many nodes. The length of the runs, the rate and the
 /// number of clients are not known of a plan that was cut down.
-pub(crate) fn of(
+pub(crate) fn build(
     options: &Maelstrom,
-    words: &[String],
+    argv: &[String],
     nodes: usize,
     size: Option<(Duration, u32, usize)>,
     (nemesis, seeds): (&str, &str),
 ) -> String {
-    let (program, arguments) = words.split_first().expect("a command starts with a program");
-    let mut line = format!("netsplit maelstrom test -w {} --bin {program}", name(&options.workload));
-    let usual = Maelstrom::new(options.workload);
-    let mut flag = |name: &str, value: String, is_usual: bool| {
-        if !is_usual {
+    let (program, arguments) = argv.split_first().expect("a command starts with a program");
+    let mut line = format!("netsplit maelstrom test -w {} --bin {program}", value_name(&options.workload));
+    let defaults = Maelstrom::new(options.workload);
+    let mut push_flag = |name: &str, value: String, is_default: bool| {
+        if !is_default {
             write!(line, " --{name} {value}").expect("writing to a String cannot fail");
         }
     };
-    flag("node-count", nodes.to_string(), nodes == 5);
+    push_flag("node-count", nodes.to_string(), nodes == 5);
     if let Some((length, rate, clients)) = size {
-        flag("time-limit", length.as_secs_f64().to_string(), length.as_secs() == 60);
-        flag("rate", rate.to_string(), rate == 5);
-        flag("concurrency", clients.to_string(), clients == 2 * nodes);
+        push_flag("time-limit", length.as_secs_f64().to_string(), length.as_secs() == 60);
+        push_flag("rate", rate.to_string(), rate == 5);
+        push_flag("concurrency", clients.to_string(), clients == 2 * nodes);
     }
-    flag("latency", options.latency_ms.to_string(), options.latency_ms == usual.latency_ms);
-    flag("latency-dist", name(&options.latency_dist), options.latency_dist == usual.latency_dist);
-    flag("topology", name(&options.topology), options.topology == usual.topology);
+    push_flag("latency", options.latency_ms.to_string(), options.latency_ms == defaults.latency_ms);
+    push_flag("latency-dist", value_name(&options.latency_dist), options.latency_dist == defaults.latency_dist);
+    push_flag("topology", value_name(&options.topology), options.topology == defaults.topology);
     let availability = options.availability_ppm.map(|ppm| f64::from(ppm) / 1e6).unwrap_or_default();
-    flag("availability", availability.to_string(), options.availability_ppm.is_none());
+    push_flag("availability", availability.to_string(), options.availability_ppm.is_none());
     let models = options.consistency_models.join(",");
-    flag("consistency-models", models, options.consistency_models == usual.consistency_models);
-    flag("key-count", options.key_count.to_string(), options.key_count == usual.key_count);
-    flag("max-txn-length", options.max_txn_length.to_string(), options.max_txn_length == usual.max_txn_length);
+    push_flag("consistency-models", models, options.consistency_models == defaults.consistency_models);
+    push_flag("key-count", options.key_count.to_string(), options.key_count == defaults.key_count);
+    push_flag("max-txn-length", options.max_txn_length.to_string(), options.max_txn_length == defaults.max_txn_length);
     let writes = options.max_writes_per_key;
-    flag("max-writes-per-key", writes.to_string(), writes == usual.max_writes_per_key);
+    push_flag("max-writes-per-key", writes.to_string(), writes == defaults.max_writes_per_key);
     let interval_ms = options.nemesis_interval_ms;
     #[expect(clippy::cast_precision_loss, reason = "it is a few minutes at most")]
-    flag("nemesis-interval", (interval_ms as f64 / 1000.0).to_string(), interval_ms == usual.nemesis_interval_ms);
-    flag("nemesis", nemesis.to_owned(), nemesis == "none");
-    flag("seed", seeds.to_owned(), false);
+    push_flag(
+        "nemesis-interval",
+        (interval_ms as f64 / 1000.0).to_string(),
+        interval_ms == defaults.nemesis_interval_ms,
+    );
+    push_flag("nemesis", nemesis.to_owned(), nemesis == "none");
+    push_flag("seed", seeds.to_owned(), false);
     if !arguments.is_empty() {
         write!(line, " -- {}", arguments.join(" ")).expect("writing to a String cannot fail");
     }

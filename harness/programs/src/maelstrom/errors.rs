@@ -95,8 +95,8 @@ impl From<CallError> for RequestError {
 }
 
 impl From<RequestError> for CallError {
-    fn from(failed: RequestError) -> CallError {
-        failed.error
+    fn from(request_error: RequestError) -> CallError {
+        request_error.error
     }
 }
 
@@ -105,7 +105,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_protocol_s_definite_errors_rule_out_an_effect() {
+    fn only_definite_errors_rule_out_an_effect() {
         let errors = (-1..1100).map(|number| (number, RequestError::from_message(number, "why: error 5: not")));
         let mut definite = Vec::new();
         for (number, RequestError { error, .. }) in errors {

@@ -4,9 +4,9 @@ use proptest::prelude::*;
 use proptest::sample::select;
 use serde_json::{Value as Json, json};
 
-use super::fitting;
-use super::message::{Message, fields};
+use super::message::{Message, into_object};
 use super::options::Kind;
+use super::validation;
 use crate::fuzz;
 
 const STRINGS: &[&str] = &["type", "msg_id", "in_reply_to", "id", "n1", "c1", "r", "append", "a", "error", "\u{1b}\n"];
@@ -40,27 +40,27 @@ proptest! {
 
     #[test]
     fn a_line_is_forwarded_unchanged_or_refused_with_a_printable_message(line in line()) {
-        match Message::read(&line) {
+        match Message::parse(&line) {
             Ok(message) => {
-                let forwarded = Message::read(&message.numbered(&line, 7)).unwrap();
-                prop_assert_eq!(forwarded.says(), message.says());
+                let forwarded = Message::parse(&message.line_with_id(&line, 7)).unwrap();
+                prop_assert_eq!(forwarded.summary(), message.summary());
                 prop_assert_eq!((forwarded.src, forwarded.dest, forwarded.body), (message.src, message.dest, message.body));
             }
-            Err(flaw) => prop_assert!(!flaw.text.contains(char::is_control), "{flaw:?}"),
+            Err(error) => prop_assert!(!error.text.contains(char::is_control), "{error:?}"),
         }
     }
 
     #[test]
     fn a_response_without_its_result_is_refused((workload, request, response) in exchange()) {
-        let (request, mut response) = (fields(request), fields(response));
-        let _either_verdict = fitting::validate(workload, &request, &response);
+        let (request, mut response) = (into_object(request), into_object(response));
+        let _must_not_panic = validation::validate(workload, &request, &response);
         response.retain(|name, _| name == "type");
-        prop_assert!(fitting::validate(workload, &request, &response).is_some());
+        prop_assert!(validation::validate(workload, &request, &response).is_some());
     }
 }
 
 #[test]
 fn deep_nesting_is_refused_with_a_short_message() {
     let line = format!(r#"{{"src":"n0","dest":"n1","body":{}{}}}"#, "[".repeat(100_000), "]".repeat(100_000));
-    assert!(Message::read(line.as_bytes()).is_err_and(|flaw| flaw.text.len() < 1000));
+    assert!(Message::parse(line.as_bytes()).is_err_and(|error| error.text.len() < 1000));
 }

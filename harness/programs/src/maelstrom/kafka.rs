@@ -5,146 +5,150 @@ use std::sync::Arc;
 
 use netsplit_checker::Value;
 use netsplit_runtime::net::call::CallError;
-use netsplit_workloads::op::deal;
+use netsplit_workloads::op::generate_scripts;
 use netsplit_workloads::{Op, Script, Shape};
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 use serde_json::{Map, Value as Json, json};
 
 use super::Maelstrom;
-use super::client::Asker;
+use super::client::RpcClient;
 use super::errors::RequestError;
-use super::transactions::Keys;
+use super::transactions::KeyPool;
 
 /// One in so many operations of a client chooses the logs that it follows.
-const ASSIGNS: u32 = 16;
+const ASSIGN_ONE_IN: u32 = 16;
 
 /// The last polls ask for so many logs at once.
-const AT_ONCE: usize = 10;
+const FINAL_POLL_BATCH_SIZE: usize = 10;
 
 /// Where a client is in the logs that it follows.
 #[derive(Default)]
 pub(super) struct Consumer {
-    next: BTreeMap<String, i64>,
+    next_offsets: BTreeMap<String, i64>,
 }
 
 /// What each client does: it follows some logs, sends to any, and polls.
 pub(super) fn scripts(options: &Maelstrom, rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
-    let mut keys = Keys::of(options);
-    let mut scripts = deal(rng, shape, |rng| {
-        if rng.random_ratio(1, ASSIGNS) {
-            return Op::new("assign", keys.present());
+    let mut keys = KeyPool::new(options);
+    let mut scripts = generate_scripts(rng, shape, |rng| {
+        if rng.random_ratio(1, ASSIGN_ONE_IN) {
+            return Op::new("assign", keys.active_names());
         }
         if rng.random() {
             return Op::new("poll", [json!([["poll"]])]);
         }
-        let (key, message) = keys.write(rng);
+        let (key, message) = keys.next_write(rng);
         Op::new("send", [json!([["send", key.to_string(), message]])])
     });
     for script in &mut scripts {
         // Whoever follows nothing polls nothing.
         if let Some(first) = script.first_mut() {
-            first.op = Op::new("assign", Keys::of(options).present());
+            first.op = Op::new("assign", KeyPool::new(options).active_names());
         }
     }
     scripts
 }
 
 /// Polls of all logs that were sent to, from their beginning.
-pub(super) fn finale(scripts: &[Script]) -> Vec<Op> {
-    let sent = scripts.iter().flatten().filter(|planned| planned.op.f == "send");
-    let mut keys: Vec<&str> = sent.filter_map(|planned| planned.op.args[0][0][1].as_str()).collect();
+pub(super) fn final_polls(scripts: &[Script]) -> Vec<Op> {
+    let sends = scripts.iter().flatten().filter(|planned| planned.op.f == "send");
+    let mut keys: Vec<&str> = sends.filter_map(|planned| planned.op.args[0][0][1].as_str()).collect();
     keys.sort_unstable();
     keys.dedup();
     let poll = |keys: &[&str]| Op { key: Some(keys.join(" ")), ..Op::new("poll", [json!([["poll"]])]) };
-    keys.chunks(AT_ONCE).map(poll).collect()
+    keys.chunks(FINAL_POLL_BATCH_SIZE).map(poll).collect()
 }
 
 impl Consumer {
-    pub(super) async fn invoke(&mut self, asker: &mut Asker, node: &Arc<str>, op: &Op) -> Result<Value, CallError> {
+    pub(super) async fn invoke(&mut self, rpc: &mut RpcClient, node: &Arc<str>, op: &Op) -> Result<Value, CallError> {
         match op.f.as_str() {
-            "assign" => self.assign(asker, node, op).await,
+            "assign" => self.assign(rpc, node, op).await,
             "send" => {
-                let sent = &op.args[0][0];
-                let answer = Json::Object(asker.ask(node, "send", json!({ "key": sent[1], "msg": sent[2] })).await?);
-                Ok(Op::new("", [json!([["send", sent[1], [answer["offset"], sent[2]]]])]).value())
+                let micro_op = &op.args[0][0];
+                let response =
+                    Json::Object(rpc.call(node, "send", json!({ "key": micro_op[1], "msg": micro_op[2] })).await?);
+                Ok(Op::new("", [json!([["send", micro_op[1], [response["offset"], micro_op[2]]]])]).value())
             }
-            _ if op.key.is_some() => poll_all(asker, node, op.key()).await,
+            _ if op.key.is_some() => poll_all(rpc, node, op.key()).await,
             _ => {
-                let before = self.next.clone();
-                let polled = self.poll(asker, node).await?;
-                let last =
-                    polled.iter().filter_map(|(key, pairs)| Some((key.clone(), pairs.as_array()?.last()?[0].clone())));
-                let offsets: Map<String, Json> = last.collect();
+                let previous_offsets = self.next_offsets.clone();
+                let messages = self.poll(rpc, node).await?;
+                let last_offsets = messages
+                    .iter()
+                    .filter_map(|(key, pairs)| Some((key.clone(), pairs.as_array()?.last()?[0].clone())));
+                let offsets: Map<String, Json> = last_offsets.collect();
                 if !offsets.is_empty()
-                    && let Err(error) = asker.ask(node, "commit_offsets", json!({ "offsets": offsets })).await
+                    && let Err(error) = rpc.call(node, "commit_offsets", json!({ "offsets": offsets })).await
                 {
                     // The history does not record the messages of a failed poll, so the next poll must not skip them.
-                    self.next = before;
+                    self.next_offsets = previous_offsets;
                     return Err(error.into());
                 }
-                Ok(Op::new("", [json!([["poll", polled]])]).value())
+                Ok(Op::new("", [json!([["poll", messages]])]).value())
             }
         }
     }
 
     /// Follows these logs from where it was in them, or else from where somebody has committed to be.
-    async fn assign(&mut self, asker: &mut Asker, node: &Arc<str>, op: &Op) -> Result<Value, CallError> {
-        let answer = Json::Object(asker.ask(node, "list_committed_offsets", json!({ "keys": op.args })).await?);
+    async fn assign(&mut self, rpc: &mut RpcClient, node: &Arc<str>, op: &Op) -> Result<Value, CallError> {
+        let response = Json::Object(rpc.call(node, "list_committed_offsets", json!({ "keys": op.args })).await?);
         let committed =
-            |key: &str| answer["offsets"].get(key).and_then(Json::as_i64).map(|offset| offset.saturating_add(1));
-        let from = |key: &str| self.next.get(key).copied().or_else(|| committed(key)).unwrap_or_default();
-        self.next = op.args.iter().filter_map(Json::as_str).map(|key| (key.to_owned(), from(key))).collect();
+            |key: &str| response["offsets"].get(key).and_then(Json::as_i64).map(|offset| offset.saturating_add(1));
+        let start_offset =
+            |key: &str| self.next_offsets.get(key).copied().or_else(|| committed(key)).unwrap_or_default();
+        self.next_offsets =
+            op.args.iter().filter_map(Json::as_str).map(|key| (key.to_owned(), start_offset(key))).collect();
         Ok(Value::list(op.args.iter().filter_map(Json::as_str).map(Value::from)))
     }
 
-    async fn poll(&mut self, asker: &mut Asker, node: &Arc<str>) -> Result<Map<String, Json>, RequestError> {
-        let answer = Json::Object(asker.ask(node, "poll", json!({ "offsets": self.next })).await?);
-        let polled = answer["msgs"].as_object().cloned().unwrap_or_default();
-        for (key, pairs) in &polled {
-            let last = pairs.as_array().and_then(|pairs| pairs.iter().filter_map(|pair| pair[0].as_i64()).max());
-            if let (Some(last), Some(next)) = (last, self.next.get_mut(key)) {
-                *next = (*next).max(last.saturating_add(1));
+    async fn poll(&mut self, rpc: &mut RpcClient, node: &Arc<str>) -> Result<Map<String, Json>, RequestError> {
+        let response = Json::Object(rpc.call(node, "poll", json!({ "offsets": self.next_offsets })).await?);
+        let messages = response["msgs"].as_object().cloned().unwrap_or_default();
+        for (key, pairs) in &messages {
+            let last_offset = pairs.as_array().and_then(|pairs| pairs.iter().filter_map(|pair| pair[0].as_i64()).max());
+            if let (Some(last_offset), Some(next_offset)) = (last_offset, self.next_offsets.get_mut(key)) {
+                *next_offset = (*next_offset).max(last_offset.saturating_add(1));
             }
         }
-        Ok(polled)
+        Ok(messages)
     }
 }
 
 /// Polls these logs until nothing new comes. Some nodes refuse to poll a log that nobody has sent to yet: then each is polled alone.
-async fn poll_all(asker: &mut Asker, node: &Arc<str>, keys: &str) -> Result<Value, CallError> {
+async fn poll_all(rpc: &mut RpcClient, node: &Arc<str>, keys: &str) -> Result<Value, CallError> {
     let keys: Vec<&str> = keys.split(' ').collect();
-    let mut all = BTreeMap::new();
-    match poll_to_end(asker, node, &keys, &mut all).await {
+    let mut messages_by_key = BTreeMap::new();
+    match poll_to_end(rpc, node, &keys, &mut messages_by_key).await {
         Err(error) if error.is_missing_key() => {
-            all.clear();
+            messages_by_key.clear();
             for key in keys {
-                match poll_to_end(asker, node, &[key], &mut all).await {
+                match poll_to_end(rpc, node, &[key], &mut messages_by_key).await {
                     Err(error) if !error.is_missing_key() => return Err(error.into()),
                     _ => {}
                 }
             }
         }
-        ended => ended?,
+        result => result?,
     }
-    Ok(Op::new("", [json!([["poll", all]])]).value())
+    Ok(Op::new("", [json!([["poll", messages_by_key]])]).value())
 }
 
 async fn poll_to_end(
-    asker: &mut Asker,
+    rpc: &mut RpcClient,
     node: &Arc<str>,
     keys: &[&str],
-    all: &mut BTreeMap<String, Vec<Json>>,
+    messages_by_key: &mut BTreeMap<String, Vec<Json>>,
 ) -> Result<(), RequestError> {
-    let mut consumer = Consumer { next: keys.iter().map(|&key| (key.to_owned(), 0)).collect() };
+    let mut consumer = Consumer { next_offsets: keys.iter().map(|&key| (key.to_owned(), 0)).collect() };
     loop {
-        let mut is_more = false;
-        for (key, pairs) in consumer.poll(asker, node).await? {
+        let mut has_more = false;
+        for (key, pairs) in consumer.poll(rpc, node).await? {
             let pairs = pairs.as_array().cloned().unwrap_or_default();
-            is_more |= !pairs.is_empty();
-            all.entry(key).or_default().extend(pairs);
+            has_more |= !pairs.is_empty();
+            messages_by_key.entry(key).or_default().extend(pairs);
         }
-        if !is_more {
+        if !has_more {
             return Ok(());
         }
     }

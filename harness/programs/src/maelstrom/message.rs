@@ -3,7 +3,7 @@
 use serde_json::{Map, Value as Json, json};
 
 /// The longest part of a line that is quoted, in characters.
-const QUOTED: usize = 200;
+const MAX_QUOTED_CHARS: usize = 200;
 
 /// A message.
 #[derive(Clone, Debug, PartialEq)]
@@ -17,7 +17,7 @@ pub(super) struct Message {
 
 /// What is wrong with a line.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Flaw {
+pub(super) struct MessageError {
     /// The name of such findings.
     pub(super) kind: &'static str,
     /// What, and what to do, as the end of a sentence about the node.
@@ -25,39 +25,39 @@ pub(super) struct Flaw {
 }
 
 /// A text as it is quoted: in one line, and not too long.
-pub(super) fn quoted(text: &str) -> String {
-    let mut shown: String = text.trim_end().chars().take(QUOTED).flat_map(char::escape_debug).collect();
-    if text.trim_end().chars().count() > QUOTED {
-        shown.push('…');
+pub(super) fn quote(text: &str) -> String {
+    let mut escaped: String = text.trim_end().chars().take(MAX_QUOTED_CHARS).flat_map(char::escape_debug).collect();
+    if text.trim_end().chars().count() > MAX_QUOTED_CHARS {
+        escaped.push('…');
     }
-    format!("`{}`", shown.replace("\\\"", "\"").replace("\\'", "'"))
+    format!("`{}`", escaped.replace("\\\"", "\"").replace("\\'", "'"))
 }
 
 impl Message {
     /// Reads a line that a node printed.
-    pub(super) fn read(line: &[u8]) -> Result<Message, Flaw> {
-        let shown = || quoted(&String::from_utf8_lossy(line));
+    pub(super) fn parse(line: &[u8]) -> Result<Message, MessageError> {
+        let quoted_line = || quote(&String::from_utf8_lossy(line));
         let Ok(json) = serde_json::from_slice::<Json>(line) else {
             let text = format!(
                 "printed {} to standard output, which is reserved for JSON messages; write logs to standard error instead",
-                shown()
+                quoted_line()
             );
-            return Err(Flaw { kind: "text-on-stdout", text });
+            return Err(MessageError { kind: "text-on-stdout", text });
         };
-        let malformed = |what: &str| Flaw {
+        let malformed = |problem: &str| MessageError {
             kind: "malformed-message",
             text: format!(
-                "sent the invalid message {}: {what}. A message must look like {{\"src\": \"n1\", \"dest\": \"c1\", \"body\": {{\"type\": …}}}}",
-                shown()
+                "sent the invalid message {}: {problem}. A message must look like {{\"src\": \"n1\", \"dest\": \"c1\", \"body\": {{\"type\": …}}}}",
+                quoted_line()
             ),
         };
         let Json::Object(mut fields) = json else { return Err(malformed("it is not a JSON object")) };
-        let mut name = |field: &str| match fields.remove(field) {
-            Some(Json::String(name)) => Ok(name),
+        let mut take_string = |field: &str| match fields.remove(field) {
+            Some(Json::String(take_string)) => Ok(take_string),
             Some(_) => Err(malformed(&format!("its `{field}` is not a string"))),
             None => Err(malformed(&format!("it has no `{field}`"))),
         };
-        let (src, dest) = (name("src")?, name("dest")?);
+        let (src, dest) = (take_string("src")?, take_string("dest")?);
         // What nodes say to one another is their own matter.
         let is_to_node = dest.strip_prefix('n').is_some_and(|number| number.parse::<usize>().is_ok());
         let body = match fields.remove("body") {
@@ -79,7 +79,7 @@ impl Message {
 
     /// Its type.
     pub(super) fn kind(&self) -> &str {
-        kind(&self.body)
+        body_type(&self.body)
     }
 
     /// The number that its answer will name.
@@ -93,13 +93,13 @@ impl Message {
     }
 
     /// As a line without its end.
-    pub(super) fn line(&self) -> Vec<u8> {
+    pub(super) fn to_line(&self) -> Vec<u8> {
         let Message { src, dest, body, .. } = self;
         json!({ "src": src, "dest": dest, "body": body }).to_string().into_bytes()
     }
 
     /// The line of it that its receiver reads: `line` as it was written, with the number that Maelstrom gives it.
-    pub(super) fn numbered(&self, line: &[u8], id: u64) -> Vec<u8> {
+    pub(super) fn line_with_id(&self, line: &[u8], id: u64) -> Vec<u8> {
         let line = line.trim_ascii();
         match line.strip_prefix(b"{") {
             Some(rest) if !self.has_id => [format!("{{\"id\":{id},").as_bytes(), rest, b"\n"].concat(),
@@ -108,23 +108,24 @@ impl Message {
     }
 
     /// What a report shows of it: its body, the type first, without the numbers that only programs need.
-    pub(super) fn says(&self) -> String {
+    pub(super) fn summary(&self) -> String {
         if self.kind().is_empty() {
             return json!(self.body).to_string();
         }
-        let shown = self.body.iter().filter(|(name, _)| !["type", "msg_id", "in_reply_to"].contains(&name.as_str()));
-        let fields: Vec<String> = shown.map(|(name, value)| format!(",{}:{value}", json!(name))).collect();
+        let visible_fields =
+            self.body.iter().filter(|(name, _)| !["type", "msg_id", "in_reply_to"].contains(&name.as_str()));
+        let fields: Vec<String> = visible_fields.map(|(name, value)| format!(",{}:{value}", json!(name))).collect();
         format!("{{\"type\":{}{}}}", json!(self.kind()), fields.concat())
     }
 }
 
 /// The type of a body.
-pub(super) fn kind(body: &Map<String, Json>) -> &str {
+pub(super) fn body_type(body: &Map<String, Json>) -> &str {
     body.get("type").and_then(Json::as_str).unwrap_or_default()
 }
 
 /// The fields of an object in braces.
-pub(super) fn fields(json: Json) -> Map<String, Json> {
+pub(super) fn into_object(json: Json) -> Map<String, Json> {
     match json {
         Json::Object(fields) => fields,
         _ => Map::new(),
@@ -136,8 +137,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_line_that_is_no_message_is_told_with_what_to_do() {
-        for (line, kind, said) in [
+    fn invalid_line_is_rejected_with_an_explanation() {
+        for (line, kind, expected_text) in [
             ("hello", "text-on-stdout", "printed `hello` to standard output"),
             ("[1]", "malformed-message", "it is not a JSON object"),
             (r#"{"src": "n1", "body": {}}"#, "malformed-message", "it has no `dest`"),
@@ -145,33 +146,33 @@ mod tests {
             (r#"{"src": "n1", "dest": "c1"}"#, "malformed-message", "it has no `body`"),
             (r#"{"src": "n1", "dest": "c1", "body": {}}"#, "malformed-message", "its `body` has no `type`"),
         ] {
-            let flaw = Message::read(line.as_bytes()).expect_err(line);
-            assert!(flaw.kind == kind && flaw.text.contains(said), "{flaw:?}");
+            let error = Message::parse(line.as_bytes()).expect_err(line);
+            assert!(error.kind == kind && error.text.contains(expected_text), "{error:?}");
         }
     }
 
     #[test]
     fn nodes_may_send_one_another_any_body() {
-        for (body, says) in
+        for (body, expected_summary) in
             [(r#"{"seen":[1]}"#, r#"{"seen":[1]}"#), (r#"{"type":3}"#, r#"{"type":3}"#), ("[1]", r#"{"body":[1]}"#)]
         {
             let line = format!(r#"{{"src":"n1","dest":"n2","body":{body}}}"#);
-            let message = Message::read(line.as_bytes()).expect(body);
-            assert_eq!(message.says(), says);
-            assert!(message.numbered(line.as_bytes(), 1).ends_with(format!("{body}}}\n").as_bytes()));
+            let message = Message::parse(line.as_bytes()).expect(body);
+            assert_eq!(message.summary(), expected_summary);
+            assert!(message.line_with_id(line.as_bytes(), 1).ends_with(format!("{body}}}\n").as_bytes()));
         }
     }
 
     #[test]
-    fn a_message_arrives_as_it_was_written() {
+    fn message_is_delivered_with_its_original_formatting() {
         let line = br#"{"src": "n1", "dest": "n2", "body": {"x": 1.50, "type": "gossip", "msg_id": 7}}"#;
-        let message = Message::read(line).expect("the line is a valid message");
-        let arrived = String::from_utf8(message.numbered(line, 4)).expect("the line is UTF-8");
+        let message = Message::parse(line).expect("the line is a valid message");
+        let delivered = String::from_utf8(message.line_with_id(line, 4)).expect("the line is UTF-8");
         assert_eq!(
-            arrived,
+            delivered,
             "{\"id\":4,\"src\": \"n1\", \"dest\": \"n2\", \"body\": {\"x\": 1.50, \"type\": \"gossip\", \"msg_id\": 7}}\n"
         );
-        assert_eq!(message.says(), r#"{"type":"gossip","x":1.5}"#);
+        assert_eq!(message.summary(), r#"{"type":"gossip","x":1.5}"#);
         assert_eq!(message.msg_id(), Some(7));
     }
 }

@@ -17,37 +17,43 @@ pub(crate) const PARTITION: Nemesis = Nemesis {
 };
 
 /// How long it is from the beginning of a cut to its end, and from there to the next, on average.
-const INTERVAL_MS: u64 = 10_000;
+const MEAN_INTERVAL_MS: u64 = 10_000;
 
 /// The shortest cut.
-const SHORTEST_MS: u64 = 500;
+const MIN_DURATION_MS: u64 = 500;
 
 /// The first cut begins in the first half, however short the run is.
 fn schedule(rng: &mut ChaCha8Rng, cluster: &Cluster, phase: Phase) -> Schedule {
     let length_ms = u64::try_from(phase.length.as_millis()).unwrap_or(u64::MAX);
-    let most_ms = (2 * INTERVAL_MS * u64::from(phase.calm_permille) / 1000).max(2 * SHORTEST_MS);
+    let max_duration_ms = (2 * MEAN_INTERVAL_MS * u64::from(phase.calm_permille) / 1000).max(2 * MIN_DURATION_MS);
     let mut schedule = Schedule::new();
-    let mut at_ms = rng.random_range(0..=most_ms.min(length_ms / 2));
-    while at_ms + SHORTEST_MS < length_ms && cluster.nodes.len() > 1 {
-        let lasts_ms = rng.random_range(SHORTEST_MS..=most_ms).min(length_ms - at_ms);
+    let mut at_ms = rng.random_range(0..=max_duration_ms.min(length_ms / 2));
+    while at_ms + MIN_DURATION_MS < length_ms && cluster.nodes.len() > 1 {
+        let duration_ms = rng.random_range(MIN_DURATION_MS..=max_duration_ms).min(length_ms - at_ms);
         let id = u32::try_from(schedule.len()).expect("a schedule has fewer than 2^32 steps");
-        schedule.push(Step { id, at_ms, lasts_ms, mid_sync: false, fault: cut(rng, cluster) });
-        at_ms += lasts_ms + rng.random_range(SHORTEST_MS..=most_ms);
+        schedule.push(Step {
+            id,
+            at_ms,
+            lasts_ms: duration_ms,
+            mid_sync: false,
+            fault: random_partition(rng, cluster),
+        });
+        at_ms += duration_ms + rng.random_range(MIN_DURATION_MS..=max_duration_ms);
     }
     schedule
 }
 
-fn cut(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
+fn random_partition(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
     let shapes = [HALVES, ISOLATE_ONE, UNIFORM_SIZE, BRIDGE, MAJORITIES_RING];
-    let usual = Phase { length: Duration::from_secs(10), calm_permille: 1000 };
+    let default_phase = Phase { length: Duration::from_secs(10), calm_permille: 1000 };
     loop {
         let shape = shapes.choose(rng).expect("the list of shapes is not empty");
-        let Some(step) = (shape.schedule)(rng, cluster, usual).into_iter().next() else { continue };
+        let Some(step) = (shape.schedule)(rng, cluster, default_phase).into_iter().next() else { continue };
         let mut fault = step.fault;
         if let Fault::Cut { kind, .. } | Fault::CutLinks { kind, .. } | Fault::Isolate { kind, .. } = &mut fault {
             *kind = CutKind::Drop;
         }
-        if !fault.is_void() {
+        if !fault.is_noop() {
             return fault;
         }
     }
@@ -56,27 +62,27 @@ fn cut(rng: &mut ChaCha8Rng, cluster: &Cluster) -> Fault {
 #[cfg(test)]
 mod tests {
     use netsplit_nemesis::CLIENTS;
-    use netsplit_runtime::node::dice::dice;
+    use netsplit_runtime::node::dice::labeled_rng;
 
     use super::*;
 
     #[test]
-    fn every_run_has_a_cut_and_none_keeps_clients_from_a_node() {
+    fn every_run_has_a_partition_and_clients_are_never_blocked() {
         let nodes: Vec<String> = (0..5).map(|number| format!("n{number}")).collect();
         let cluster = Cluster { nodes: nodes.clone(), redis: None, leads: false };
         for seed in 0..200 {
             let phase = Phase { length: Duration::from_secs(10), calm_permille: 1000 };
-            let schedule = schedule(&mut dice(seed, "partition"), &cluster, phase);
+            let schedule = schedule(&mut labeled_rng(seed, "partition"), &cluster, phase);
             assert!(!schedule.is_empty());
             for step in &schedule {
-                let hosts = step.fault.aimed_at(None);
+                let hosts = step.fault.resolve_targets(None);
                 assert!(nodes.iter().all(|node| !step.fault.blocks(&hosts, CLIENTS, node)), "{step:?}");
                 let blocks = |a: &String| nodes.iter().any(|b| step.fault.blocks(&hosts, a, b));
                 assert!(nodes.iter().any(blocks) && step.ends_ms() <= 10_000, "{step:?}");
             }
         }
-        let alone = Cluster { nodes: nodes[..1].to_vec(), redis: None, leads: false };
+        let single_node = Cluster { nodes: nodes[..1].to_vec(), redis: None, leads: false };
         let phase = Phase { length: Duration::from_secs(10), calm_permille: 1000 };
-        assert!(schedule(&mut dice(1, "partition"), &alone, phase).is_empty());
+        assert!(schedule(&mut labeled_rng(1, "partition"), &single_node, phase).is_empty());
     }
 }

@@ -5,76 +5,77 @@ use std::io::Read;
 use std::path::Path;
 
 /// What a program for Linux begins with.
-const ELF: &[u8] = b"\x7fELF";
+const ELF_MAGIC: &[u8] = b"\x7fELF";
 
 /// Where every node finds programs.
-const FOLDERS: &str = "/usr/local/bin:/usr/bin:/bin";
+const DEFAULT_PATH: &str = "/usr/local/bin:/usr/bin:/bin";
 
 /// A program that can be run.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Found {
+pub struct Executable {
     /// Its path, absolute, since every node starts in a folder of its own.
     pub path: String,
     /// The `PATH` that its interpreter needs, if that is not where every node looks.
-    pub folders: Option<String>,
+    pub search_path: Option<String>,
 }
 
 /// The program at `path`. An `Err` says why it can't be run, and what to do.
-pub fn find(path: &Path) -> Result<Found, String> {
-    let shown = path.display().to_string();
-    let absolute = std::path::absolute(path).map_err(|error| format!("{shown}: {error}"))?;
-    let about = absolute
+pub fn find(path: &Path) -> Result<Executable, String> {
+    let display_path = path.display().to_string();
+    let absolute = std::path::absolute(path).map_err(|error| format!("{display_path}: {error}"))?;
+    let metadata = absolute
         .metadata()
-        .map_err(|_| format!("`{shown}` does not exist; set --bin to the path of your node's executable"))?;
-    if !about.is_file() {
-        return Err(format!("`{shown}` is not a file; set --bin to the path of your node's executable"));
+        .map_err(|_| format!("`{display_path}` does not exist; set --bin to the path of your node's executable"))?;
+    if !metadata.is_file() {
+        return Err(format!("`{display_path}` is not a file; set --bin to the path of your node's executable"));
     }
-    let mut begins = [0; 256];
-    let count = File::open(&absolute).and_then(|mut file| file.read(&mut begins)).unwrap_or_default();
-    let named = check_begin(&shown, &begins[..count])?;
-    if !is_executable(&about) {
-        return Err(format!("`{shown}` is not executable; run `chmod +x {shown}`"));
+    let mut header = [0; 256];
+    let header_len = File::open(&absolute).and_then(|mut file| file.read(&mut header)).unwrap_or_default();
+    let env_interpreter = check_header(&display_path, &header[..header_len])?;
+    if !is_executable(&metadata) {
+        return Err(format!("`{display_path}` is not executable; run `chmod +x {display_path}`"));
     }
-    let folders = named.map_or(Ok(None), |interpreter| folders_of(&shown, &interpreter))?;
-    Ok(Found { path: absolute.to_string_lossy().into_owned(), folders })
+    let search_path =
+        env_interpreter.map_or(Ok(None), |interpreter| interpreter_search_path(&display_path, &interpreter))?;
+    Ok(Executable { path: absolute.to_string_lossy().into_owned(), search_path })
 }
 
 /// The `PATH` on which `/usr/bin/env` finds an interpreter; `None` if it is that of every node.
-fn folders_of(shown: &str, interpreter: &str) -> Result<Option<String>, String> {
-    let has = |folder: &Path| folder.join(interpreter).is_file();
-    if std::env::split_paths(FOLDERS).any(|folder| has(&folder)) {
+fn interpreter_search_path(display_path: &str, interpreter: &str) -> Result<Option<String>, String> {
+    let has_interpreter = |dir: &Path| dir.join(interpreter).is_file();
+    if std::env::split_paths(DEFAULT_PATH).any(|dir| has_interpreter(&dir)) {
         return Ok(None);
     }
-    let own = std::env::var_os("PATH").unwrap_or_default();
-    let found = std::env::split_paths(&own).find(|folder| has(folder));
-    let found = found.ok_or_else(|| {
-        format!("`{shown}` needs the interpreter `{interpreter}`, which is not on the PATH; install it")
+    let host_path = std::env::var_os("PATH").unwrap_or_default();
+    let interpreter_dir = std::env::split_paths(&host_path).find(|dir| has_interpreter(dir));
+    let interpreter_dir = interpreter_dir.ok_or_else(|| {
+        format!("`{display_path}` needs the interpreter `{interpreter}`, which is not on the PATH; install it")
     })?;
-    Ok(Some(format!("{}:{FOLDERS}", found.display())))
+    Ok(Some(format!("{}:{DEFAULT_PATH}", interpreter_dir.display())))
 }
 
 /// A script names its interpreter in its first line: the one that `/usr/bin/env` is to find, if it does so that way.
-fn check_begin(shown: &str, begins: &[u8]) -> Result<Option<String>, String> {
-    let Some(rest) = begins.strip_prefix(b"#!") else {
-        let advice = match Path::new(shown).extension().and_then(|extension| extension.to_str()) {
+fn check_header(display_path: &str, header: &[u8]) -> Result<Option<String>, String> {
+    let Some(rest) = header.strip_prefix(b"#!") else {
+        let suggested_shebang = match Path::new(display_path).extension().and_then(|extension| extension.to_str()) {
             Some("py") => "#!/usr/bin/env python3",
             Some("rb") => "#!/usr/bin/env ruby",
             Some("js") => "#!/usr/bin/env node",
             _ => "#!/bin/sh",
         };
-        let is_program = begins.starts_with(ELF);
-        return if is_program {
+        let is_elf = header.starts_with(ELF_MAGIC);
+        return if is_elf {
             Ok(None)
         } else {
             Err(format!(
-                "`{shown}` is not a Linux executable; if it is a script, start it with a line such as `{advice}`"
+                "`{display_path}` is not a Linux executable; if it is a script, start it with a line such as `{suggested_shebang}`"
             ))
         };
     };
     let line = rest.split(|&byte| byte == b'\n').next().unwrap_or_default();
     if line.ends_with(b"\r") {
         return Err(format!(
-            "`{shown}` has Windows line endings, which break its `#!` line; convert them with `sed -i 's/\\r$//' {shown}`"
+            "`{display_path}` has Windows line endings, which break its `#!` line; convert them with `sed -i 's/\\r$//' {display_path}`"
         ));
     }
     let line = String::from_utf8_lossy(line);
@@ -82,16 +83,16 @@ fn check_begin(shown: &str, begins: &[u8]) -> Result<Option<String>, String> {
     let interpreter = words.next().unwrap_or_default();
     if !Path::new(interpreter).is_file() {
         return Err(format!(
-            "`{shown}` needs the interpreter `{interpreter}`, which does not exist; install it or fix the `#!` line"
+            "`{display_path}` needs the interpreter `{interpreter}`, which does not exist; install it or fix the `#!` line"
         ));
     }
-    let is_found = interpreter.ends_with("/env");
-    Ok(words.find(|word| is_found && !word.starts_with('-') && !word.contains('=')).map(str::to_owned))
+    let uses_env = interpreter.ends_with("/env");
+    Ok(words.find(|word| uses_env && !word.starts_with('-') && !word.contains('=')).map(str::to_owned))
 }
 
 #[cfg(unix)]
-fn is_executable(about: &std::fs::Metadata) -> bool {
-    std::os::unix::fs::PermissionsExt::mode(&about.permissions()) & 0o111 != 0
+fn is_executable(metadata: &std::fs::Metadata) -> bool {
+    std::os::unix::fs::PermissionsExt::mode(&metadata.permissions()) & 0o111 != 0
 }
 
 #[cfg(not(unix))]
@@ -104,19 +105,19 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_can_not_be_run_is_told_with_what_to_do() {
-        for (name, begins, said) in [
+    fn unusable_program_is_rejected_with_advice() {
+        for (name, header, expected_text) in [
             ("a.py", &b"import sys"[..], "start it with a line such as `#!/usr/bin/env python3`"),
             ("a", b"\xcf\xfa\xed\xfe", "is not a Linux executable"),
             ("a", b"#!/bin/sh\r\necho", "has Windows line endings"),
             ("a", b"#!/no/such/thing\n", "interpreter `/no/such/thing`, which does not exist"),
         ] {
-            let error = check_begin(name, begins).expect_err(said);
-            assert!(error.contains(said), "{error}");
+            let error = check_header(name, header).expect_err(expected_text);
+            assert!(error.contains(expected_text), "{error}");
         }
-        assert_eq!(check_begin("a", b"#!/bin/sh\necho"), Ok(None));
-        assert_eq!(check_begin("a", b"#!/usr/bin/env -S python3 -u\n"), Ok(Some("python3".into())));
-        assert_eq!(check_begin("a", ELF), Ok(None));
-        assert!(folders_of("a.rb", "no-such-ruby").is_err_and(|error| error.contains("install it")));
+        assert_eq!(check_header("a", b"#!/bin/sh\necho"), Ok(None));
+        assert_eq!(check_header("a", b"#!/usr/bin/env -S python3 -u\n"), Ok(Some("python3".into())));
+        assert_eq!(check_header("a", ELF_MAGIC), Ok(None));
+        assert!(interpreter_search_path("a.rb", "no-such-ruby").is_err_and(|error| error.contains("install it")));
     }
 }

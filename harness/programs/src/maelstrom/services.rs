@@ -7,7 +7,7 @@ use netsplit_runtime::net::Net;
 use netsplit_runtime::net::datagram::Exchange;
 use netsplit_runtime::net::message_log::now;
 use netsplit_runtime::node::NodeError;
-use netsplit_runtime::node::dice::dice;
+use netsplit_runtime::node::dice::labeled_rng;
 use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 use serde_json::{Map, Value as Json, json};
@@ -15,15 +15,15 @@ use turmoil::Sim;
 
 use super::Maelstrom;
 use super::address::PORT;
-use super::message::{Message, fields};
+use super::message::{Message, into_object};
 use crate::program_output::{MAX_BYTES_PER_SECOND, RateLimit};
-use crate::recording::mistakes;
+use crate::recording::node_errors;
 
 /// Their names.
 pub(crate) const SERVICES: [&str; 4] = ["lin-kv", "seq-kv", "lww-kv", "lin-tso"];
 
 /// So many states of `seq-kv` may be read.
-const STATES: usize = 32;
+const MAX_RETAINED_STATES: usize = 32;
 
 /// How many copies `lww-kv` has.
 const REPLICAS: usize = 2;
@@ -32,33 +32,33 @@ const REPLICAS: usize = 2;
 pub(crate) fn start(sim: &mut Sim<'_>, options: &Maelstrom, seed: u64, net: impl Fn(&str) -> Net) {
     for name in SERVICES {
         let (net, options) = (net(name), options.clone());
-        sim.host(name, move || serve(name, net.clone(), options.clone(), dice(seed, name)));
+        sim.host(name, move || serve(name, net.clone(), options.clone(), labeled_rng(seed, name)));
     }
 }
 
-async fn serve(name: &'static str, net: Net, options: Maelstrom, mut dice: ChaCha8Rng) -> Result<(), NodeError> {
-    let post = net.datagrams(PORT).await?;
+async fn serve(name: &'static str, net: Net, options: Maelstrom, mut rng: ChaCha8Rng) -> Result<(), NodeError> {
+    let socket = net.datagrams(PORT).await?;
     let mut service = Service::new(name);
-    let mut number = 0_u16;
+    let mut exchange_number = 0_u16;
     let mut response_bytes = RateLimit::new(MAX_BYTES_PER_SECOND);
     loop {
-        let (from, line) = post.receive().await?;
-        let Ok(request) = Message::read(&line) else { continue };
+        let (from, line) = socket.receive().await?;
+        let Ok(request) = Message::parse(&line) else { continue };
         // Short requests for a large value would otherwise fill the memory with responses.
         if !response_bytes.admit(now(), 0) {
             let text = format!("requested more than {} MiB from {name} in one second", MAX_BYTES_PER_SECOND >> 20);
-            mistakes::note(&from, "excess", text);
+            node_errors::record(&from, "excess", text);
             continue;
         }
-        let mut body = fields(service.answer(&mut dice, &request));
+        let mut body = into_object(service.respond(&mut rng, &request));
         body.insert("in_reply_to".into(), request.msg_id().map_or(Json::Null, Json::from));
-        let answer = Message::new(name, &request.src, body);
-        number = number.wrapping_add(1);
-        let exchange = Exchange { number, is_answer: true };
-        let wait = options.wait(&mut dice, false);
-        let response = answer.line();
+        let reply = Message::new(name, &request.src, body);
+        exchange_number = exchange_number.wrapping_add(1);
+        let exchange = Exchange { number: exchange_number, is_answer: true };
+        let delay = options.sample_send_delay(&mut rng, false);
+        let response = reply.to_line();
         response_bytes.admit(now(), response.len());
-        post.send((&from, PORT), exchange, &response, answer.says().as_bytes(), wait);
+        socket.send((&from, PORT), exchange, &response, reply.summary().as_bytes(), delay);
     }
 }
 
@@ -81,16 +81,16 @@ struct Sequential {
     /// The last states, the newest last.
     states: VecDeque<Store>,
     /// The number of the newest.
-    newest: u64,
+    newest_version: u64,
     /// The number of the state that each client read last.
-    seen: BTreeMap<String, u64>,
+    client_versions: BTreeMap<String, u64>,
 }
 
 #[derive(Clone, Default)]
 struct Replica {
     clock: u64,
     values: Store,
-    written: BTreeMap<String, u64>,
+    write_times: BTreeMap<String, u64>,
 }
 
 impl Service {
@@ -105,69 +105,69 @@ impl Service {
         }
     }
 
-    fn answer(&mut self, dice: &mut ChaCha8Rng, request: &Message) -> Json {
+    fn respond(&mut self, rng: &mut ChaCha8Rng, request: &Message) -> Json {
         match self {
             Service::Linearizable(store) => {
-                let (answer, write) = handle(store, &request.body, true);
+                let (response, write) = handle(store, &request.body, true);
                 store.extend(write);
-                answer
+                response
             }
-            Service::Sequential(sequential) => sequential.answer(dice, request),
+            Service::Sequential(sequential) => sequential.respond(rng, request),
             Service::LastWriteWins(replicas) => {
-                let (from, into) = (dice.random_range(0..REPLICAS), dice.random_range(0..REPLICAS));
+                let (from, into) = (rng.random_range(0..REPLICAS), rng.random_range(0..REPLICAS));
                 let other = replicas[from].clone();
                 replicas[into].merge(&other);
-                replicas[dice.random_range(0..REPLICAS)].answer(&request.body)
+                replicas[rng.random_range(0..REPLICAS)].respond(&request.body)
             }
             Service::Clock(next) if request.kind() == "ts" => {
                 *next += 1;
                 json!({ "type": "ts_ok", "ts": *next - 1 })
             }
-            Service::Clock(_) => unknown(&request.body),
+            Service::Clock(_) => unsupported_error(&request.body),
         }
     }
 }
 
 impl Sequential {
-    fn answer(&mut self, dice: &mut ChaCha8Rng, request: &Message) -> Json {
-        let oldest = self.newest + 1 - self.states.len() as u64;
-        let seen = self.seen.get(&request.src).copied().unwrap_or_default().max(oldest);
-        let read = dice.random_range(seen..=self.newest);
-        let state = &self.states[usize::try_from(read - oldest).expect("the index is less than STATES")];
-        let (answer, write) = handle(state, &request.body, true);
+    fn respond(&mut self, rng: &mut ChaCha8Rng, request: &Message) -> Json {
+        let oldest_version = self.newest_version + 1 - self.states.len() as u64;
+        let min_version = self.client_versions.get(&request.src).copied().unwrap_or_default().max(oldest_version);
+        let version = rng.random_range(min_version..=self.newest_version);
+        let state = &self.states[usize::try_from(version - oldest_version).expect("the index is less than STATES")];
+        let (response, write) = handle(state, &request.body, true);
         if write.as_ref().is_none_or(|(key, value)| state.get(key) == Some(value)) {
-            self.seen.insert(request.src.clone(), read);
-            return answer;
+            self.client_versions.insert(request.src.clone(), version);
+            return response;
         }
-        let mut newest = self.states.back().expect("the list of states is never empty").clone();
-        let (answer, write) = handle(&newest, &request.body, true);
-        newest.extend(write);
-        self.states.push_back(newest);
-        if self.states.len() > STATES {
+        let mut new_state = self.states.back().expect("the list of states is never empty").clone();
+        let (response, write) = handle(&new_state, &request.body, true);
+        new_state.extend(write);
+        self.states.push_back(new_state);
+        if self.states.len() > MAX_RETAINED_STATES {
             self.states.pop_front();
         }
-        self.newest += 1;
-        self.seen.insert(request.src.clone(), self.newest);
-        answer
+        self.newest_version += 1;
+        self.client_versions.insert(request.src.clone(), self.newest_version);
+        response
     }
 }
 
 impl Replica {
-    fn answer(&mut self, body: &Map<String, Json>) -> Json {
-        let (answer, write) = handle(&self.values, body, false);
+    fn respond(&mut self, body: &Map<String, Json>) -> Json {
+        let (response, write) = handle(&self.values, body, false);
         if let Some((key, value)) = write {
-            self.written.insert(key.clone(), self.clock);
+            self.write_times.insert(key.clone(), self.clock);
             self.values.insert(key, value);
             self.clock += 1;
         }
-        answer
+        response
     }
 
     fn merge(&mut self, other: &Replica) {
         self.clock = self.clock.max(other.clock);
         for (key, value) in &other.values {
-            if self.written.get(key).is_none_or(|written| *written <= other.written[key]) {
-                self.written.insert(key.clone(), other.written[key]);
+            if self.write_times.get(key).is_none_or(|write_time| *write_time <= other.write_times[key]) {
+                self.write_times.insert(key.clone(), other.write_times[key]);
                 self.values.insert(key.clone(), value.clone());
             }
         }
@@ -175,13 +175,15 @@ impl Replica {
 }
 
 /// The answer of a store, and what it writes.
-fn handle(store: &Store, body: &Map<String, Json>, creates: bool) -> (Json, Option<(String, Rc<Json>)>) {
+fn handle(store: &Store, body: &Map<String, Json>, allows_create: bool) -> (Json, Option<(String, Rc<Json>)>) {
     let field = |name: &str| body.get(name).cloned().unwrap_or_default();
     let key = field("key").to_string();
-    let known = store.get(&key);
+    let current = store.get(&key);
     let missing = || json!({ "type": "error", "code": 20, "text": "key does not exist" });
-    let write = |answer: &str, value: &str| (json!({ "type": answer }), Some((key.clone(), Rc::new(field(value)))));
-    match (super::message::kind(body), known) {
+    let write = |response_type: &str, value: &str| {
+        (json!({ "type": response_type }), Some((key.clone(), Rc::new(field(value)))))
+    };
+    match (super::message::body_type(body), current) {
         ("read", Some(value)) => (json!({ "type": "read_ok", "value": **value }), None),
         ("write", _) => write("write_ok", "value"),
         ("cas", Some(value)) if **value == field("from") => write("cas_ok", "to"),
@@ -189,14 +191,14 @@ fn handle(store: &Store, body: &Map<String, Json>, creates: bool) -> (Json, Opti
             let text = format!("current value {value} is not {}", field("from"));
             (json!({ "type": "error", "code": 22, "text": text }), None)
         }
-        ("cas", None) if creates && field("create_if_not_exists") == json!(true) => write("cas_ok", "to"),
+        ("cas", None) if allows_create && field("create_if_not_exists") == json!(true) => write("cas_ok", "to"),
         ("read" | "cas", None) => (missing(), None),
-        _ => (unknown(body), None),
+        _ => (unsupported_error(body), None),
     }
 }
 
-fn unknown(body: &Map<String, Json>) -> Json {
-    let text = format!("this service knows no `{}`", super::message::kind(body));
+fn unsupported_error(body: &Map<String, Json>) -> Json {
+    let text = format!("this service knows no `{}`", super::message::body_type(body));
     json!({ "type": "error", "code": 10, "text": text })
 }
 
@@ -204,53 +206,54 @@ fn unknown(body: &Map<String, Json>) -> Json {
 mod tests {
     use super::*;
 
-    fn ask(service: &mut Service, dice: &mut ChaCha8Rng, client: &str, body: Json) -> Json {
-        service.answer(dice, &Message::new(client, "", fields(body)))
+    fn call(service: &mut Service, rng: &mut ChaCha8Rng, client: &str, body: Json) -> Json {
+        service.respond(rng, &Message::new(client, "", into_object(body)))
     }
 
     #[test]
-    fn a_linearizable_store_compares_sets_and_creates() {
-        let (mut store, mut dice) = (Service::new("lin-kv"), dice(1, "test"));
-        let mut ask = |body| ask(&mut store, &mut dice, "n0", body);
+    fn lin_kv_supports_cas_and_create_if_not_exists() {
+        let (mut store, mut rng) = (Service::new("lin-kv"), labeled_rng(1, "test"));
+        let mut call = |body| call(&mut store, &mut rng, "n0", body);
         let cas = |from, to| json!({ "type": "cas", "key": "x", "from": from, "to": to });
-        assert_eq!(ask(cas(0, 1))["code"], 20);
-        let mut creates = cas(0, 1);
-        creates["create_if_not_exists"] = json!(true);
-        assert_eq!(ask(creates)["type"], "cas_ok");
-        assert_eq!(ask(cas(0, 2))["code"], 22);
-        assert_eq!(ask(cas(1, 2))["type"], "cas_ok");
-        assert_eq!(ask(json!({ "type": "read", "key": "x" }))["value"], 2);
-        assert_eq!(ask(json!({ "type": "read", "key": "y" }))["code"], 20);
-        assert_eq!(ask(json!({ "type": "delete", "key": "y" }))["code"], 10);
+        assert_eq!(call(cas(0, 1))["code"], 20);
+        let mut creating_cas = cas(0, 1);
+        creating_cas["create_if_not_exists"] = json!(true);
+        assert_eq!(call(creating_cas)["type"], "cas_ok");
+        assert_eq!(call(cas(0, 2))["code"], 22);
+        assert_eq!(call(cas(1, 2))["type"], "cas_ok");
+        assert_eq!(call(json!({ "type": "read", "key": "x" }))["value"], 2);
+        assert_eq!(call(json!({ "type": "read", "key": "y" }))["code"], 20);
+        assert_eq!(call(json!({ "type": "delete", "key": "y" }))["code"], 10);
     }
 
     #[test]
-    fn a_sequential_store_shows_old_states_and_never_goes_back() {
-        let (mut store, mut dice) = (Service::new("seq-kv"), dice(1, "test"));
+    fn seq_kv_reads_may_be_stale_but_are_monotonic() {
+        let (mut store, mut rng) = (Service::new("seq-kv"), labeled_rng(1, "test"));
         for value in 1..=20 {
-            ask(&mut store, &mut dice, "n0", json!({ "type": "write", "key": 0, "value": value }));
+            call(&mut store, &mut rng, "n0", json!({ "type": "write", "key": 0, "value": value }));
         }
         let read = json!({ "type": "read", "key": 0 });
-        let seen: Vec<i64> = (0..30)
-            .map(|_| ask(&mut store, &mut dice, "n1", read.clone())["value"].as_i64().unwrap_or_default())
+        let values: Vec<i64> = (0..30)
+            .map(|_| call(&mut store, &mut rng, "n1", read.clone())["value"].as_i64().unwrap_or_default())
             .collect();
-        assert!(seen.is_sorted() && seen[0] < 20, "{seen:?}");
-        assert_eq!(ask(&mut store, &mut dice, "n0", read)["value"], 20, "a client must see its own write");
+        assert!(values.is_sorted() && values[0] < 20, "{values:?}");
+        assert_eq!(call(&mut store, &mut rng, "n0", read)["value"], 20, "a client must see its own write");
     }
 
     #[test]
-    fn a_store_where_the_last_write_wins_may_forget_one_for_a_while_and_then_agrees() {
-        let (mut store, mut dice) = (Service::new("lww-kv"), dice(1, "test"));
-        ask(&mut store, &mut dice, "n0", json!({ "type": "write", "key": 0, "value": 7 }));
+    fn lww_kv_may_miss_a_write_but_converges() {
+        let (mut store, mut rng) = (Service::new("lww-kv"), labeled_rng(1, "test"));
+        call(&mut store, &mut rng, "n0", json!({ "type": "write", "key": 0, "value": 7 }));
         let read = json!({ "type": "read", "key": 0 });
-        let seen: Vec<bool> = (0..50).map(|_| ask(&mut store, &mut dice, "n0", read.clone())["value"] == 7).collect();
-        assert!(seen.contains(&false) && seen.ends_with(&[true; 20]), "{seen:?}");
+        let saw_write: Vec<bool> =
+            (0..50).map(|_| call(&mut store, &mut rng, "n0", read.clone())["value"] == 7).collect();
+        assert!(saw_write.contains(&false) && saw_write.ends_with(&[true; 20]), "{saw_write:?}");
     }
 
     #[test]
     fn timestamps_count_from_zero() {
-        let (mut clock, mut dice) = (Service::new("lin-tso"), dice(1, "test"));
-        let stamps = [0, 1, 2].map(|_| ask(&mut clock, &mut dice, "n0", json!({ "type": "ts" }))["ts"].clone());
+        let (mut clock, mut rng) = (Service::new("lin-tso"), labeled_rng(1, "test"));
+        let stamps = [0, 1, 2].map(|_| call(&mut clock, &mut rng, "n0", json!({ "type": "ts" }))["ts"].clone());
         assert_eq!(stamps, [0, 1, 2]);
     }
 }

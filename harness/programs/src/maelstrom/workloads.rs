@@ -6,8 +6,8 @@ use clap::ValueEnum;
 use netsplit_checker::Checker;
 use netsplit_runtime::net::Net;
 use netsplit_workloads::objects::registers_with_cas;
-use netsplit_workloads::op::{deal, keys};
-use netsplit_workloads::{Client, Op, Promise, Script, Shape, Workload};
+use netsplit_workloads::op::{generate_scripts, keys};
+use netsplit_workloads::{Client, ConsistencyGuarantee, Op, Script, Shape, Workload};
 use rand::Rng;
 use rand::seq::IndexedRandom;
 use rand_chacha::ChaCha8Rng;
@@ -18,9 +18,9 @@ use super::{Maelstrom, kafka, transactions};
 use crate::recording::error_kinds::ErrorKinds;
 
 /// Numbers that are written begin here, so that a message about one is known by it.
-pub(super) const FIRST: i64 = 1000;
+pub(super) const VALUE_BASE: i64 = 1000;
 
-fn read() -> Op {
+fn read_op() -> Op {
     Op::new("read", [] as [i64; 0])
 }
 
@@ -30,52 +30,59 @@ fn kind<const KIND: usize>() -> Kind {
 }
 
 /// What clients do where nobody chose other options.
-fn usual_scripts<const KIND: usize>(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
+fn default_scripts<const KIND: usize>(rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
     scripts(&Maelstrom::new(kind::<KIND>()), rng, shape)
 }
 
 #[expect(clippy::needless_pass_by_value, reason = "a workload's client takes its network")]
-fn usual_client<const KIND: usize>(net: Net, deadline: Duration) -> Box<dyn Client> {
+fn default_client<const KIND: usize>(net: Net, deadline: Duration) -> Box<dyn Client> {
     super::client::client(&Maelstrom::new(kind::<KIND>()), &net, deadline)
 }
 
-fn usual_checkers<const KIND: usize>(promise: Promise) -> Vec<Box<dyn Checker>> {
-    super::checkers::checkers(&Maelstrom::new(kind::<KIND>()), promise, &ErrorKinds::new())
+fn default_checkers<const KIND: usize>(guarantee: ConsistencyGuarantee) -> Vec<Box<dyn Checker>> {
+    super::checkers::checkers(&Maelstrom::new(kind::<KIND>()), guarantee, &ErrorKinds::new())
 }
 
 /// A workload whose clients ask for nothing before the main phase or after it.
-const fn plain<const KIND: usize>(name: &'static str, about: &'static str) -> Workload {
+const fn basic_workload<const KIND: usize>(name: &'static str, about: &'static str) -> Workload {
     Workload {
         name,
         about,
         needs: &[],
-        generate: usual_scripts::<KIND>,
+        generate: default_scripts::<KIND>,
         setup: |_| Vec::new(),
         finale: |_| Vec::new(),
-        client: usual_client::<KIND>,
-        checkers: usual_checkers::<KIND>,
+        client: default_client::<KIND>,
+        checkers: default_checkers::<KIND>,
         pure: |op| op.f == "read",
     }
 }
 
-const ECHO: Workload = plain::<{ Kind::Echo as usize }>("echo", "each response must repeat the value in the request");
+const ECHO: Workload =
+    basic_workload::<{ Kind::Echo as usize }>("echo", "each response must repeat the value in the request");
 
 const UNIQUE_IDS: Workload =
-    plain::<{ Kind::UniqueIds as usize }>("unique-ids", "generated IDs must be unique across all nodes");
+    basic_workload::<{ Kind::UniqueIds as usize }>("unique-ids", "generated IDs must be unique across all nodes");
 
 const BROADCAST: Workload = Workload {
-    finale: |_| vec![read()],
-    ..plain::<{ Kind::Broadcast as usize }>("broadcast", "every broadcast message must eventually reach every node")
+    finale: |_| vec![read_op()],
+    ..basic_workload::<{ Kind::Broadcast as usize }>(
+        "broadcast",
+        "every broadcast message must eventually reach every node",
+    )
 };
 
 const G_SET: Workload = Workload {
     finale: BROADCAST.finale,
-    ..plain::<{ Kind::GSet as usize }>("g-set", "every element added to a set must eventually appear on every node")
+    ..basic_workload::<{ Kind::GSet as usize }>(
+        "g-set",
+        "every element added to a set must eventually appear on every node",
+    )
 };
 
 const G_COUNTER: Workload = Workload {
     finale: BROADCAST.finale,
-    ..plain::<{ Kind::GCounter as usize }>(
+    ..basic_workload::<{ Kind::GCounter as usize }>(
         "g-counter",
         "a grow-only counter; every node must eventually return the sum of all increments",
     )
@@ -83,7 +90,7 @@ const G_COUNTER: Workload = Workload {
 
 const PN_COUNTER: Workload = Workload {
     finale: BROADCAST.finale,
-    ..plain::<{ Kind::PnCounter as usize }>(
+    ..basic_workload::<{ Kind::PnCounter as usize }>(
         "pn-counter",
         "a counter with increments and decrements; every node must eventually return their sum",
     )
@@ -95,36 +102,36 @@ const LIN_KV: Workload = Workload {
     needs: &[],
     // One read shows whether a node is back.
     finale: |scripts| keys(scripts).last().map(|key| Op::on(key, "read", &[])).into_iter().collect(),
-    ..registers_with_cas(usual_client::<{ Kind::LinKv as usize }>)
+    ..registers_with_cas(default_client::<{ Kind::LinKv as usize }>)
 };
 
 const LIST_APPEND: Workload = Workload {
-    pure: transactions::only_reads,
-    ..plain::<{ Kind::TxnListAppend as usize }>(
+    pure: transactions::is_read_only,
+    ..basic_workload::<{ Kind::TxnListAppend as usize }>(
         "txn-list-append",
         "transactions that read lists and append to them, checked for isolation anomalies",
     )
 };
 
 const RW_REGISTER: Workload = Workload {
-    pure: transactions::only_reads,
-    ..plain::<{ Kind::TxnRwRegister as usize }>(
+    pure: transactions::is_read_only,
+    ..basic_workload::<{ Kind::TxnRwRegister as usize }>(
         "txn-rw-register",
         "transactions that read and write registers, checked for isolation anomalies",
     )
 };
 
 const KAFKA: Workload = Workload {
-    finale: kafka::finale,
+    finale: kafka::final_polls,
     pure: |op| op.f != "send",
-    ..plain::<{ Kind::Kafka as usize }>(
+    ..basic_workload::<{ Kind::Kafka as usize }>(
         "kafka",
         "clients append messages to logs and poll the logs; no message may be lost, duplicated or skipped",
     )
 };
 
 /// The workload of a kind.
-pub(crate) fn of(kind: Kind) -> &'static Workload {
+pub(crate) fn for_kind(kind: Kind) -> &'static Workload {
     match kind {
         Kind::Echo => &ECHO,
         Kind::UniqueIds => &UNIQUE_IDS,
@@ -141,18 +148,26 @@ pub(crate) fn of(kind: Kind) -> &'static Workload {
 
 /// What each client does. It asks the node of its own number, as in Maelstrom.
 pub(crate) fn scripts(options: &Maelstrom, rng: &mut ChaCha8Rng, shape: &Shape) -> Vec<Script> {
-    let mut last = FIRST;
-    let mut new = move || {
-        last += 1;
-        last
+    let mut last_value = VALUE_BASE;
+    let mut next_value = move || {
+        last_value += 1;
+        last_value
     };
     let mut scripts = match options.workload {
-        Kind::Echo => deal(rng, shape, |_| Op::new("echo", [format!("Please echo {}", new())])),
-        Kind::UniqueIds => deal(rng, shape, |_| Op::new("generate", [] as [i64; 0])),
-        Kind::Broadcast => deal(rng, shape, |rng| if rng.random() { Op::new("broadcast", [new()]) } else { read() }),
-        Kind::GSet => deal(rng, shape, |rng| if rng.random() { Op::new("add", [new()]) } else { read() }),
-        Kind::GCounter => amounts(rng, shape, &[1, 2, 3, 4]),
-        Kind::PnCounter => amounts(rng, shape, &[-4, -3, -2, -1, 1, 2, 3, 4]),
+        Kind::Echo => generate_scripts(rng, shape, |_| Op::new("echo", [format!("Please echo {}", next_value())])),
+        Kind::UniqueIds => generate_scripts(rng, shape, |_| Op::new("generate", [] as [i64; 0])),
+        Kind::Broadcast => {
+            generate_scripts(
+                rng,
+                shape,
+                |rng| if rng.random() { Op::new("broadcast", [next_value()]) } else { read_op() },
+            )
+        }
+        Kind::GSet => {
+            generate_scripts(rng, shape, |rng| if rng.random() { Op::new("add", [next_value()]) } else { read_op() })
+        }
+        Kind::GCounter => counter_scripts(rng, shape, &[1, 2, 3, 4]),
+        Kind::PnCounter => counter_scripts(rng, shape, &[-4, -3, -2, -1, 1, 2, 3, 4]),
         Kind::LinKv => (LIN_KV.generate)(rng, shape),
         Kind::TxnListAppend => transactions::scripts(options, rng, shape, "append"),
         Kind::TxnRwRegister => transactions::scripts(options, rng, shape, "w"),
@@ -167,13 +182,17 @@ pub(crate) fn scripts(options: &Maelstrom, rng: &mut ChaCha8Rng, shape: &Shape) 
                     .op
                     .args
                     .iter_mut()
-                    .for_each(|number| *number = json!(number.as_i64().unwrap_or_default() + FIRST));
+                    .for_each(|number| *number = json!(number.as_i64().unwrap_or_default() + VALUE_BASE));
             }
         }
     }
     scripts
 }
 
-fn amounts(rng: &mut ChaCha8Rng, shape: &Shape, amounts: &[i64]) -> Vec<Script> {
-    deal(rng, shape, |rng| if rng.random() { Op::new("add", amounts.choose(rng).copied()) } else { read() })
+fn counter_scripts(rng: &mut ChaCha8Rng, shape: &Shape, amounts: &[i64]) -> Vec<Script> {
+    generate_scripts(
+        rng,
+        shape,
+        |rng| if rng.random() { Op::new("add", amounts.choose(rng).copied()) } else { read_op() },
+    )
 }

@@ -2,12 +2,12 @@
 
 use serde_json::json;
 
-use super::{PYTHON, SERVES, case, odd_one, require, said};
-use netsplit_core::judge::{Overall, judge};
+use super::{PYTHON, STORE_COMMAND, build_case, node_logs, require, run_with_custom_node};
+use netsplit_core::judge::{Overall, check_run};
 use netsplit_core::simulate::run;
 
 /// Serves numbers that were put, after so many seconds; a request that writes is answered with this status.
-const NUMBERS: &str = r"
+const SET_SERVER: &str = r"
 import http.server, json, sys, time
 status, seconds, numbers = int(sys.argv[1]), int(sys.argv[2]), []
 class Handler(http.server.BaseHTTPRequestHandler):
@@ -27,14 +27,14 @@ http.server.ThreadingHTTPServer(('', 80), Handler).serve_forever()
 ";
 
 #[test]
-fn a_server_that_never_did_anything_for_a_client_is_not_judged() {
+fn run_is_inconclusive_if_no_request_succeeds() {
     require(PYTHON);
     let set = json!({ "add": { "put": "/{value}" }, "read": { "get": "/" } });
     for (status, seconds, overall) in [(503, 0, Overall::Vacuous), (200, 3, Overall::Valid)] {
-        let command = json!([PYTHON, "-c", NUMBERS, status.to_string(), seconds.to_string()]);
-        let case = case(5, Vec::new(), &json!({ "nodes": 1, "command": command, "registers": null, "set": set }));
+        let command = json!([PYTHON, "-c", SET_SERVER, status.to_string(), seconds.to_string()]);
+        let case = build_case(5, Vec::new(), &json!({ "nodes": 1, "command": command, "registers": null, "set": set }));
         let recording = run(&case).unwrap();
-        let results = judge(&case, &recording);
+        let results = check_run(&case, &recording);
         assert_eq!((results.overall, results.stuck), (overall, Vec::new()), "{:?}", results.verdicts);
         let reason = results.vacuous.unwrap_or_default();
         assert_eq!(reason.starts_with("no request succeeded. The last request to n1 failed"), status == 503);
@@ -42,9 +42,9 @@ fn a_server_that_never_did_anything_for_a_client_is_not_judged() {
 }
 
 #[test]
-fn a_program_that_ends_at_once_is_started_again_and_ends_with_its_last_lines() {
+fn exited_program_is_restarted_and_reported_with_its_last_output() {
     require(PYTHON);
-    let recording = odd_one("print('no port is free'); raise SystemExit(3)").unwrap();
+    let recording = run_with_custom_node("print('no port is free'); raise SystemExit(3)").unwrap();
     assert!(recording.exits.len() > 2, "{:?}", recording.exits);
     assert!(recording.exits.iter().all(|exit| exit.host == "n2"));
     assert_eq!(recording.exits[0].reason, "its program ended with status 3: no port is free");
@@ -53,23 +53,23 @@ fn a_program_that_ends_at_once_is_started_again_and_ends_with_its_last_lines() {
 }
 
 #[test]
-fn a_connection_to_a_host_outside_the_cluster_fails_and_the_log_tells_of_it() {
+fn connection_outside_the_cluster_fails_and_is_logged() {
     require(PYTHON);
     // an address that is reserved for documentation
-    let recording = odd_one("import socket; socket.create_connection(('192.0.2.1', 9))").unwrap();
-    assert!(said(&recording).contains("n2: 192.0.2.1:9 is not in the cluster"), "{}", recording.log);
+    let recording = run_with_custom_node("import socket; socket.create_connection(('192.0.2.1', 9))").unwrap();
+    assert!(node_logs(&recording).contains("n2: 192.0.2.1:9 is not in the cluster"), "{}", recording.log);
     assert!(recording.exits[0].reason.contains("No route to host"), "{:?}", recording.exits[0]);
 }
 
 #[test]
-fn what_can_t_be_repeated_ends_the_run_with_its_name_and_is_no_finding() {
+fn nondeterministic_syscall_is_an_error_and_not_a_finding() {
     require(PYTHON);
-    let error = odd_one("import ctypes; ctypes.CDLL(None).ptrace(0, 0, 0, 0)").unwrap_err().to_string();
+    let error = run_with_custom_node("import ctypes; ctypes.CDLL(None).ptrace(0, 0, 0, 0)").unwrap_err().to_string();
     assert!(error.contains("on `n2` called `ptrace`, which the engine cannot run deterministically"), "{error}");
 }
 
 /// It answers writes, of which the first operation is one, and ends with a `KeyError` at every read.
-const ONLY_WRITES: &str = r#"
+const WRITE_ONLY_CLIENT: &str = r#"
 import json, sys
 for line in sys.stdin:
     if json.loads(line)["f"] == "read":
@@ -78,11 +78,11 @@ for line in sys.stdin:
 "#;
 
 #[test]
-fn a_client_that_does_not_know_an_operation_ends_the_run_and_is_not_started_for_ever() {
+fn client_that_keeps_exiting_on_an_operation_ends_the_run() {
     require(PYTHON);
-    let client = json!({ "command": [PYTHON, "-c", ONLY_WRITES], "does": ["registers"] });
-    let described = json!({ "command": SERVES, "registers": null, "client": client });
-    let error = run(&case(5, Vec::new(), &described)).unwrap_err().to_string();
+    let client = json!({ "command": [PYTHON, "-c", WRITE_ONLY_CLIENT], "does": ["registers"] });
+    let config = json!({ "command": STORE_COMMAND, "registers": null, "client": client });
+    let error = run(&build_case(5, Vec::new(), &config)).unwrap_err().to_string();
     assert!(error.contains("20 client programs exited on `read` operations, and none responded"), "{error}");
     assert!(error.contains("KeyError: 'amount'"), "{error}");
 }

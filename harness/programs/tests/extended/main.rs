@@ -21,7 +21,7 @@ use {netsplit_programs as _, netsplit_report as _, netsplit_systems as _};
 use netsplit_core::plan::case::Case;
 use netsplit_core::plan::{Config, Plan};
 use netsplit_core::registry::Registry;
-use netsplit_core::simulate::{NoRun, Recording, log, run};
+use netsplit_core::simulate::{Recording, SimulationError, log, run};
 use netsplit_programs::cluster::ProgramCluster;
 
 /// Panics with an installation hint if a program is missing.
@@ -32,37 +32,37 @@ fn require(program: &str) {
 
 /// A case of three nodes as a cluster file describes them, with clients for so long. Its main phase begins at once if the
 /// description has no `start`.
-fn case(seconds: u64, schedule: Schedule, described: &Json) -> Case {
+fn build_case(seconds: u64, schedule: Schedule, overrides: &Json) -> Case {
     let mut description = json!({
         "name": "store",
         "start": "0s",
         "registers": { "read": { "get": "/{key}" }, "write": { "put": "/{key}", "body": "{value}" } },
     });
     let fields = description.as_object_mut().unwrap();
-    fields.extend(described.as_object().unwrap().clone());
+    fields.extend(overrides.as_object().unwrap().clone());
     let mut cluster: ProgramCluster = serde_json::from_value(description).unwrap();
     cluster.file = Some(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/extended/main.rs").into());
     cluster.allow();
     let registry = Registry::builtin().with_cluster(&cluster);
-    let chosen = Config::first_of(&registry).unwrap();
+    let defaults = Config::for_first_system(&registry).unwrap();
     let time_limit = Duration::from_secs(seconds);
-    let config = Config { nemesis: "none".into(), clients: 3, rate: 30, time_limit, ..chosen };
-    let drawn = Case::draw(7, &config, &registry).unwrap();
-    drawn.with(Plan { schedule, ..drawn.plan.clone() }).unwrap()
+    let config = Config { nemesis: "none".into(), clients: 3, rate: 30, time_limit, ..defaults };
+    let generated = Case::generate(7, &config, &registry).unwrap();
+    generated.with_plan(Plan { schedule, ..generated.plan.clone() }).unwrap()
 }
 
 /// Three nodes that serve registers.
-fn store(seconds: u64, schedule: Schedule) -> Case {
-    case(seconds, schedule, &json!({ "command": SERVES }))
+fn store_case(seconds: u64, schedule: Schedule) -> Case {
+    build_case(seconds, schedule, &json!({ "command": STORE_COMMAND }))
 }
 
 /// The command of a node that serves registers.
-const SERVES: [&str; 4] = [PYTHON, "{here}/store.py", "{n1}", "{name}"];
+const STORE_COMMAND: [&str; 4] = [PYTHON, "{here}/store.py", "{n1}", "{name}"];
 
 const PYTHON: &str = "/usr/bin/python3";
 
 /// What the nodes logged, each line after its host.
-fn said(recording: &Recording) -> String {
+fn node_logs(recording: &Recording) -> String {
     let lines: Vec<String> = log::lines(&recording.log).map(|line| format!("{}: {}\n", line.host, line.text)).collect();
     lines.concat()
 }
@@ -73,7 +73,7 @@ fn step(id: u32, at_ms: u64, lasts_ms: u64, fault: Fault) -> Step {
 }
 
 /// A case of one node of three that does something else than to serve registers, and what is left of its run.
-fn odd_one(code: &str) -> Result<Recording, NoRun> {
+fn run_with_custom_node(code: &str) -> Result<Recording, SimulationError> {
     let nodes = json!({ "n2": { "command": [PYTHON, "-c", code] } });
-    run(&case(3, Vec::new(), &json!({ "command": SERVES, "node": nodes })))
+    run(&build_case(3, Vec::new(), &json!({ "command": STORE_COMMAND, "node": nodes })))
 }

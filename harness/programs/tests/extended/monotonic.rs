@@ -3,12 +3,12 @@
 use netsplit_nemesis::{Delay, Fault, Schedule};
 use serde_json::json;
 
-use super::{PYTHON, case, require, step};
-use netsplit_core::judge::{Overall, Results, judge};
+use super::{PYTHON, build_case, require, step};
+use netsplit_core::judge::{Overall, Results, check_run};
 use netsplit_core::simulate::run;
 
 /// One node with registers in a file. `/count` is how often it was asked for that, modulo its argument.
-const COUNTS: &str = r"
+const COUNTER_SERVER: &str = r"
 import dbm.dumb, http.server, itertools, sys
 counts, registers = itertools.count(), dbm.dumb.open('registers')
 class Handler(http.server.BaseHTTPRequestHandler):
@@ -26,36 +26,36 @@ class Handler(http.server.BaseHTTPRequestHandler):
 http.server.HTTPServer(('', 80), Handler).serve_forever()
 ";
 
-fn judged(modulo: u32, path: &str, schedule: Schedule) -> Results {
-    let command = json!([PYTHON, "-c", COUNTS, modulo.to_string()]);
-    let described = json!({ "nodes": 1, "command": command, "monotonic": { "count": { "get": path } } });
-    let case = case(5, schedule, &described);
-    judge(&case, &run(&case).unwrap())
+fn run_and_check(modulo: u32, path: &str, schedule: Schedule) -> Results {
+    let command = json!([PYTHON, "-c", COUNTER_SERVER, modulo.to_string()]);
+    let config = json!({ "nodes": 1, "command": command, "monotonic": { "count": { "get": path } } });
+    let case = build_case(5, schedule, &config);
+    check_run(&case, &run(&case).unwrap())
 }
 
 #[test]
-fn a_number_that_goes_down_is_a_finding() {
+fn decreasing_counter_is_a_finding() {
     require(PYTHON);
-    let results = judged(7, "/count", Vec::new());
-    let found: Vec<&str> = results.evidence().map(|(_, evidence)| evidence.summary.as_str()).collect();
-    assert_eq!((results.overall, found), (Overall::Invalid, vec!["`count` decreased from 6 to 0 on n1"]));
+    let results = run_and_check(7, "/count", Vec::new());
+    let summaries: Vec<&str> = results.evidence().map(|(_, evidence)| evidence.summary.as_str()).collect();
+    assert_eq!((results.overall, summaries), (Overall::Invalid, vec!["`count` decreased from 6 to 0 on n1"]));
 }
 
 #[test]
-fn a_new_process_may_begin_lower_and_may_get_a_request_that_was_sent_to_the_last_one() {
+fn counter_may_reset_on_restart_even_with_a_request_in_flight() {
     require(PYTHON);
     let hosts = || vec!["n1".to_owned().into()];
     for at_ms in [2000, 2200, 2400, 2600] {
         let slow = step(1, 1000, 3500, Fault::Slow { hosts: hosts(), delay: Delay::Constant(200) });
-        let results = judged(1000, "/count", vec![slow, step(2, at_ms, 10, Fault::Crash { hosts: hosts() })]);
+        let results = run_and_check(1000, "/count", vec![slow, step(2, at_ms, 10, Fault::Crash { hosts: hosts() })]);
         assert_eq!(results.overall, Overall::Valid, "{at_ms}: {:?}", results.verdicts);
     }
 }
 
 #[test]
-fn a_number_that_nobody_answers_makes_a_run_vacuous() {
+fn unreadable_counter_makes_the_run_vacuous() {
     require(PYTHON);
-    let results = judged(1000, "/nothing", Vec::new());
+    let results = run_and_check(1000, "/nothing", Vec::new());
     assert_eq!(results.overall, Overall::Vacuous);
     assert!(results.vacuous.unwrap().ends_with("`count`. The last request failed: the response has no value"));
 }

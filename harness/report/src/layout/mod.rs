@@ -6,7 +6,7 @@ use base64::engine::general_purpose::STANDARD;
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use sha2::{Digest, Sha256};
 
-use crate::untrusted::escaped_for_file;
+use crate::untrusted::escape_for_file;
 
 const STYLE: &str = include_str!("page.css");
 
@@ -29,15 +29,15 @@ impl Page<'_> {
     /// The page with this `header` and `main`; `class` is that of its body.
     pub fn html(&self, class: Option<&str>, header: &Markup, main: &Markup) -> String {
         // `maud` escapes markup, but it lets control characters and bidi overrides through.
-        let [header, main] = [header, main].map(|markup| PreEscaped(escaped_for_file(&markup.0)));
+        let [header, main] = [header, main].map(|markup| PreEscaped(escape_for_file(&markup.0)));
         let page = html! {
             (DOCTYPE)
             html lang="en" {
                 head {
                     meta charset="utf-8";
-                    meta http-equiv="Content-Security-Policy" content=(policy(self.scripts, self.may_ask));
+                    meta http-equiv="Content-Security-Policy" content=(content_security_policy(self.scripts, self.may_ask));
                     meta name="viewport" content="width=device-width, initial-scale=1";
-                    title { (escaped_for_file(self.title)) }
+                    title { (escape_for_file(self.title)) }
                     style { (PreEscaped(STYLE)) (PreEscaped(self.style)) }
                 }
                 body class=[class] {
@@ -53,18 +53,20 @@ impl Page<'_> {
 }
 
 /// A text of our own in which names stand between backticks.
-pub fn coded(text: &str) -> Markup {
+pub fn render_inline_code(text: &str) -> Markup {
     html! {
-        @for (at, part) in text.split('`').enumerate() {
-            @if at % 2 == 1 { code { (part) } } @else { (part) }
+        @for (index, part) in text.split('`').enumerate() {
+            @if index % 2 == 1 { code { (part) } } @else { (part) }
         }
     }
 }
 
 /// Nothing may be loaded, and nothing may run but these scripts: a second wall behind the escaping.
-pub fn policy(scripts: &[&str], may_ask: bool) -> String {
+pub fn content_security_policy(scripts: &[&str], allow_forms: bool) -> String {
     let hash = |script: &&str| format!(" 'sha256-{}'", STANDARD.encode(Sha256::digest(script)));
     let hashes: String = scripts.iter().map(hash).collect();
-    let forms = if may_ask { "'self'" } else { "'none'" };
-    format!("default-src 'none'; style-src 'unsafe-inline'; script-src{hashes}; base-uri 'none'; form-action {forms}")
+    let form_action = if allow_forms { "'self'" } else { "'none'" };
+    format!(
+        "default-src 'none'; style-src 'unsafe-inline'; script-src{hashes}; base-uri 'none'; form-action {form_action}"
+    )
 }

@@ -16,9 +16,9 @@ use std::collections::BTreeMap;
 use netsplit_runtime::net::message_log::Message;
 
 /// A reader for a connection, if these bytes are how its protocol begins.
-type Recognize = fn(Side, &[u8]) -> Option<Box<dyn Reader>>;
+type RecognizeFn = fn(Side, &[u8]) -> Option<Box<dyn Reader>>;
 
-const READERS: [Recognize; 4] = [erlang::recognize, epmd::recognize, postgres::recognize, nats::recognize];
+const READERS: [RecognizeFn; 4] = [erlang::recognize, epmd::recognize, postgres::recognize, nats::recognize];
 
 /// Who sends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -31,13 +31,13 @@ enum Side {
 /// Reads both directions of one connection. The bytes are those of the program under test, and may be anything.
 trait Reader {
     /// The length of the message that these bytes begin with, once they tell it. It is never 0.
-    fn length_bytes(&self, side: Side, bytes: &[u8]) -> Option<usize>;
+    fn message_length(&self, side: Side, bytes: &[u8]) -> Option<usize>;
 
     /// What a whole message says; empty if it is not worth showing. `None` if it breaks the protocol: nothing more is read then.
-    fn text(&mut self, side: Side, message: &[u8]) -> Option<String>;
+    fn decode_message(&mut self, side: Side, message: &[u8]) -> Option<String>;
 
     /// Whether it can go on with the next packet after one of which only the beginning was kept.
-    fn survives_gaps(&self) -> bool {
+    fn tolerates_gaps(&self) -> bool {
         false
     }
 }
@@ -53,8 +53,8 @@ impl Connection {
         let pending = &mut self.pending[side as usize];
         pending.extend_from_slice(bytes);
         let (mut texts, mut rest) = (Vec::new(), &pending[..]);
-        while let Some(message) = self.reader.length_bytes(side, rest).and_then(|length| rest.get(..length)) {
-            texts.push(self.reader.text(side, message)?);
+        while let Some(message) = self.reader.message_length(side, rest).and_then(|length| rest.get(..length)) {
+            texts.push(self.reader.decode_message(side, message)?);
             rest = &rest[message.len()..];
         }
         let read_bytes = pending.len() - rest.len();
@@ -71,16 +71,17 @@ pub(super) struct Connections(BTreeMap<(u16, u16, u16), Connection>);
 impl Connections {
     /// The texts of the messages that end in this packet. It has to be given all packets, in the order of their sending.
     pub(super) fn read(&mut self, packet: &Message, bytes: &[u8]) -> Vec<String> {
-        let (side, key) = sender(packet);
+        let (side, key) = side_and_key(packet);
         // A node that was restarted uses its ports again.
         if let Some(reader) = READERS.iter().find_map(|recognize| recognize(side, bytes)) {
             self.0.insert(key, Connection { reader, pending: Default::default() });
         }
         let Some(connection) = self.0.get_mut(&key) else { return Vec::new() };
         // After a gap a reader could be wrong without knowing, as about an atom that was replaced in Erlang's cache.
-        let is_whole = bytes.len() == packet.size_bytes as usize;
-        let mut texts = if is_whole || connection.reader.survives_gaps() { connection.read(side, bytes) } else { None };
-        if !is_whole && let Some(texts) = &mut texts {
+        let is_complete = bytes.len() == packet.size_bytes as usize;
+        let mut texts =
+            if is_complete || connection.reader.tolerates_gaps() { connection.read(side, bytes) } else { None };
+        if !is_complete && let Some(texts) = &mut texts {
             connection.pending[side as usize].clear();
             texts.push("…".to_owned());
         }
@@ -91,13 +92,13 @@ impl Connections {
     }
 
     /// Reads no more of the connection of this packet.
-    pub(super) fn forget(&mut self, packet: &Message) {
-        self.0.remove(&sender(packet).1);
+    pub(super) fn stop_decoding(&mut self, packet: &Message) {
+        self.0.remove(&side_and_key(packet).1);
     }
 }
 
 /// Who sends a packet, on which connection.
-fn sender(packet: &Message) -> (Side, (u16, u16, u16)) {
+fn side_and_key(packet: &Message) -> (Side, (u16, u16, u16)) {
     let Message { from, to, port, dialled, .. } = *packet;
     if dialled { (Side::Client, (from, to, port)) } else { (Side::Server, (to, from, port)) }
 }

@@ -1,13 +1,13 @@
 //! The protocol of NATS, with clients and between servers: lines, some of which announce a payload.
 
-use super::cursor::lossy;
+use super::cursor::lossy_string;
 use super::{Reader, Side};
 
 /// The last word of their lines is the length of a payload.
-const WITH_PAYLOAD: [&str; 6] = ["PUB", "HPUB", "MSG", "HMSG", "RMSG", "LMSG"];
+const PAYLOAD_COMMANDS: [&str; 6] = ["PUB", "HPUB", "MSG", "HMSG", "RMSG", "LMSG"];
 
 /// A shorter run of letters in a binary payload is chance.
-const SHORTEST_TEXT: usize = 4;
+const MIN_STRING_BYTES: usize = 4;
 
 /// A connection with a longer line is not decoded further.
 const MAX_LINE_BYTES: usize = 64 << 10;
@@ -19,21 +19,21 @@ pub(super) fn recognize(side: Side, bytes: &[u8]) -> Option<Box<dyn Reader>> {
 struct Nats;
 
 impl Reader for Nats {
-    fn length_bytes(&self, _: Side, bytes: &[u8]) -> Option<usize> {
+    fn message_length(&self, _: Side, bytes: &[u8]) -> Option<usize> {
         // TLS or compression has begun, which `text` refuses.
         if !bytes.first()?.is_ascii_graphic() {
             return Some(1);
         }
         let Some(line) = first_line(bytes) else { return (bytes.len() >= MAX_LINE_BYTES).then_some(1) };
-        let payload_bytes = announced(&lossy(line)).map_or(0, |(_, length)| length as usize + 2);
+        let payload_bytes = split_payload_length(&lossy_string(line)).map_or(0, |(_, length)| length as usize + 2);
         Some(line.len() + 2 + payload_bytes)
     }
 
-    fn text(&mut self, _: Side, message: &[u8]) -> Option<String> {
+    fn decode_message(&mut self, _: Side, message: &[u8]) -> Option<String> {
         let line = std::str::from_utf8(first_line(message)?).ok()?;
-        if let Some((head, _)) = announced(line) {
+        if let Some((head, _)) = split_payload_length(line) {
             return Some(
-                format!("{head} {}", payload(&message[line.len() + 2..message.len() - 2])).trim_end().to_owned(),
+                format!("{head} {}", format_payload(&message[line.len() + 2..message.len() - 2])).trim_end().to_owned(),
             );
         }
         // Their options are long, and may hold a password.
@@ -47,20 +47,20 @@ fn first_line(bytes: &[u8]) -> Option<&[u8]> {
 }
 
 /// A line without the length of its payload, and that length.
-fn announced(line: &str) -> Option<(&str, u32)> {
+fn split_payload_length(line: &str) -> Option<(&str, u32)> {
     let (verb, (head, length)) = (line.split(' ').next()?, line.rsplit_once(' ')?);
-    WITH_PAYLOAD.iter().any(|known| known.eq_ignore_ascii_case(verb)).then_some((head, length.parse().ok()?))
+    PAYLOAD_COMMANDS.iter().any(|command| command.eq_ignore_ascii_case(verb)).then_some((head, length.parse().ok()?))
 }
 
 /// Of a binary payload, such as an entry of Raft's log, the texts in it.
-fn payload(bytes: &[u8]) -> String {
+fn format_payload(bytes: &[u8]) -> String {
     match std::str::from_utf8(bytes) {
-        Ok(text) if text.chars().all(|letter| letter.is_whitespace() || !letter.is_control()) => {
+        Ok(text) if text.chars().all(|c| c.is_whitespace() || !c.is_control()) => {
             text.split_whitespace().collect::<Vec<_>>().join(" ")
         }
         _ => {
-            let texts = bytes.split(|byte| !byte.is_ascii_graphic()).filter(|text| text.len() >= SHORTEST_TEXT);
-            format!("({} bytes) {}", bytes.len(), texts.map(lossy).collect::<Vec<_>>().join(" … "))
+            let texts = bytes.split(|byte| !byte.is_ascii_graphic()).filter(|text| text.len() >= MIN_STRING_BYTES);
+            format!("({} bytes) {}", bytes.len(), texts.map(lossy_string).collect::<Vec<_>>().join(" … "))
         }
     }
 }

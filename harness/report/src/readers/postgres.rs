@@ -1,14 +1,14 @@
 //! Version 3 of the protocol of PostgreSQL: statements, their results, and streaming replication.
 
-use super::cursor::{Cursor, lossy};
+use super::cursor::{Cursor, lossy_string};
 use super::{Reader, Side};
 
 /// The length of a value that is NULL.
-const NULL: usize = 0xffff_ffff;
+const NULL_LENGTH: usize = 0xffff_ffff;
 
 pub(super) fn recognize(side: Side, bytes: &[u8]) -> Option<Box<dyn Reader>> {
     let mut startup = Cursor(bytes);
-    let is_startup = side == Side::Client && startup.number(4)? == bytes.len() && startup.number(2)? == 3;
+    let is_startup = side == Side::Client && startup.read_uint(4)? == bytes.len() && startup.read_uint(2)? == 3;
     (is_startup && bytes.windows(5).any(|name| name == b"user\0")).then(|| Box::new(Postgres::default()) as _)
 }
 
@@ -17,58 +17,58 @@ struct Postgres {
     /// The first message has passed, which alone has no tag.
     has_started: bool,
     /// What is copied is the write-ahead log, and not a table.
-    replicates: bool,
+    is_replicating: bool,
 }
 
 impl Reader for Postgres {
-    fn length_bytes(&self, _: Side, bytes: &[u8]) -> Option<usize> {
+    fn message_length(&self, _: Side, bytes: &[u8]) -> Option<usize> {
         let tag_bytes = usize::from(self.has_started);
-        Some(tag_bytes + Cursor(bytes.get(tag_bytes..)?).number(4)?)
+        Some(tag_bytes + Cursor(bytes.get(tag_bytes..)?).read_uint(4)?)
     }
 
     // Packets to netsplit's own clients are not kept whole, and the server's greeting is a long one.
-    fn survives_gaps(&self) -> bool {
+    fn tolerates_gaps(&self) -> bool {
         true
     }
 
-    fn text(&mut self, side: Side, message: &[u8]) -> Option<String> {
+    fn decode_message(&mut self, side: Side, message: &[u8]) -> Option<String> {
         if !std::mem::replace(&mut self.has_started, true) {
             return Some("starts a session".to_owned());
         }
         let mut body = Cursor(message.get(5..)?);
         Some(match (side, message[0]) {
-            (Side::Client, b'Q') => body.terminated()?,
-            (Side::Client, b'P') => format!("prepare {}", body.terminated().and_then(|_name| body.terminated())?),
-            (Side::Client, b'B') => bind(&mut body)?,
+            (Side::Client, b'Q') => body.read_c_string()?,
+            (Side::Client, b'P') => format!("prepare {}", body.read_c_string().and_then(|_name| body.read_c_string())?),
+            (Side::Client, b'B') => decode_bind(&mut body)?,
             (Side::Client, b'E') => "execute".to_owned(),
             (Side::Client, b'X') => "ends the session".to_owned(),
-            (Side::Server, b'R') if body.number(4)? == 0 => "→ authenticated".to_owned(),
-            (Side::Server, b'D') => format!("→ {}", values(&mut body)?),
-            (Side::Server, b'C') => format!("→ {}", body.terminated()?),
+            (Side::Server, b'R') if body.read_uint(4)? == 0 => "→ authenticated".to_owned(),
+            (Side::Server, b'D') => format!("→ {}", decode_values(&mut body)?),
+            (Side::Server, b'C') => format!("→ {}", body.read_c_string()?),
             (Side::Server, b'E') => {
                 let field = |code| body.0.split(|byte| *byte == 0).find_map(|field| field.strip_prefix(&[code]));
-                format!("→ error {}: {}", lossy(field(b'C')?), lossy(field(b'M')?))
+                format!("→ error {}: {}", lossy_string(field(b'C')?), lossy_string(field(b'M')?))
             }
             (Side::Server, b'W') => {
-                self.replicates = true;
+                self.is_replicating = true;
                 "→ replication begins".to_owned()
             }
-            (_, b'd') if self.replicates => replication(&mut body)?,
+            (_, b'd') if self.is_replicating => decode_replication(&mut body)?,
             _ => String::new(),
         })
     }
 }
 
-fn bind(body: &mut Cursor<'_>) -> Option<String> {
-    let (_portal, statement) = (body.terminated()?, body.terminated()?);
-    let formats = body.number(2)?;
-    body.take(2 * formats)?;
-    Some(format!("bind {statement}{}", values(body)?))
+fn decode_bind(body: &mut Cursor<'_>) -> Option<String> {
+    let (_portal, statement) = (body.read_c_string()?, body.read_c_string()?);
+    let format_count = body.read_uint(2)?;
+    body.take(2 * format_count)?;
+    Some(format!("bind {statement}{}", decode_values(body)?))
 }
 
-fn values(body: &mut Cursor<'_>) -> Option<String> {
-    let values = (0..body.number(2)?).map(|_| match body.number(4)? {
-        NULL => Some("NULL".to_owned()),
+fn decode_values(body: &mut Cursor<'_>) -> Option<String> {
+    let values = (0..body.read_uint(2)?).map(|_| match body.read_uint(4)? {
+        NULL_LENGTH => Some("NULL".to_owned()),
         length_bytes => body.take(length_bytes).map(|value| match std::str::from_utf8(value) {
             Ok(text) if !text.contains(char::is_control) => text.to_owned(),
             _ => value.escape_ascii().to_string(),
@@ -77,21 +77,21 @@ fn values(body: &mut Cursor<'_>) -> Option<String> {
     Some(format!("({})", values.collect::<Option<Vec<_>>>()?.join(", ")))
 }
 
-fn replication(body: &mut Cursor<'_>) -> Option<String> {
-    Some(match body.byte()? {
-        b'w' => format!("WAL from {}, {} bytes", position(body)?, body.0.get(16..)?.len()),
-        b'k' => format!("WAL ends at {}", position(body)?),
+fn decode_replication(body: &mut Cursor<'_>) -> Option<String> {
+    Some(match body.read_u8()? {
+        b'w' => format!("WAL from {}, {} bytes", read_lsn(body)?, body.0.get(16..)?.len()),
+        b'k' => format!("WAL ends at {}", read_lsn(body)?),
         b'r' => format!(
             "WAL written to {}, flushed to {}, applied to {}",
-            position(body)?,
-            position(body)?,
-            position(body)?
+            read_lsn(body)?,
+            read_lsn(body)?,
+            read_lsn(body)?
         ),
         _ => String::new(),
     })
 }
 
 /// A position in the log, as PostgreSQL prints it.
-fn position(body: &mut Cursor<'_>) -> Option<String> {
-    Some(format!("{:X}/{:X}", body.number(4)?, body.number(4)?))
+fn read_lsn(body: &mut Cursor<'_>) -> Option<String> {
+    Some(format!("{:X}/{:X}", body.read_uint(4)?, body.read_uint(4)?))
 }

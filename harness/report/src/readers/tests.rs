@@ -11,70 +11,81 @@ use super::Side::{self, Client, Server};
 use crate::fuzz;
 
 fn packet(side: Side, size_bytes: usize) -> Message {
-    let (dialled, size_bytes) = (side == Client, size_bytes.try_into().expect("it is short"));
-    let (from, to) = if dialled { (0, 1) } else { (1, 0) };
-    Message { time_ns: 0, from, to, port: 7, dialled, what: MessageEvent::Send, size_bytes }
+    let (is_from_client, size_bytes) = (side == Client, size_bytes.try_into().expect("it is short"));
+    let (from, to) = if is_from_client { (0, 1) } else { (1, 0) };
+    Message { time_ns: 0, from, to, port: 7, dialled: is_from_client, what: MessageEvent::Send, size_bytes }
 }
 
 impl Connections {
-    fn says(&mut self, side: Side, bytes: &[u8]) -> String {
+    fn decode_to_text(&mut self, side: Side, bytes: &[u8]) -> String {
         self.read(&packet(side, bytes.len()), bytes).join(" · ")
     }
 
     #[track_caller]
-    fn check(&mut self, side: Side, bytes: &[u8], expected: &str) {
-        assert_eq!(self.says(side, bytes), expected);
+    fn assert_decodes_to(&mut self, side: Side, bytes: &[u8], expected: &str) {
+        assert_eq!(self.decode_to_text(side, bytes), expected);
     }
 }
 
-const HELLO: &[u8] = b"\0\x12Nflagsxxxborn\0\x03a@b";
+const ERLANG_HELLO: &[u8] = b"\0\x12Nflagsxxxborn\0\x03a@b";
 
-fn erlang() -> Connections {
-    let mut all = Connections::default();
-    all.check(Client, HELLO, "handshake: this is a@b");
-    all.check(Server, b"\0\x03sok\0\x01N", "handshake: ok · handshake: challenge");
-    all.check(Client, b"\0\x01r", "handshake: reply to the challenge");
-    all.check(Server, b"\0\x01a", "handshake: connected");
-    all
+fn erlang_connection() -> Connections {
+    let mut connections = Connections::default();
+    connections.assert_decodes_to(Client, ERLANG_HELLO, "handshake: this is a@b");
+    connections.assert_decodes_to(Server, b"\0\x03sok\0\x01N", "handshake: ok · handshake: challenge");
+    connections.assert_decodes_to(Client, b"\0\x01r", "handshake: reply to the challenge");
+    connections.assert_decodes_to(Server, b"\0\x01a", "handshake: connected");
+    connections
 }
 
-fn framed(parts: &[&[u8]]) -> Vec<u8> {
+fn length_prefixed(parts: &[&[u8]]) -> Vec<u8> {
     let body = parts.concat();
     [&u32::try_from(body.len()).expect("it is short").to_be_bytes()[..], &body].concat()
 }
 
 /// A header that puts `:pg` into the cache, and one that finds it there.
-const NEW: &[u8] = b"\x83D\x01\x0b\x05\x02pg";
-const CACHED: &[u8] = b"\x83D\x01\x03\x05";
+const NEW_ATOM_HEADER: &[u8] = b"\x83D\x01\x0b\x05\x02pg";
+const CACHED_ATOM_HEADER: &[u8] = b"\x83D\x01\x03\x05";
 /// The control message that sends to the first atom of the header.
-const SEND: &[u8] = b"h\x04a\x06jjR\0";
+const SEND_CONTROL_MESSAGE: &[u8] = b"h\x04a\x06jjR\0";
 
 #[test]
-fn each_direction_remembers_its_own_atoms() {
-    let mut all = erlang();
-    all.check(Client, &framed(&[NEW, SEND, b"a\x01"]), ":pg ← 1");
-    all.check(Client, &framed(&[CACHED, SEND, b"a\x02"]), ":pg ← 2");
-    all.check(Server, &framed(&[CACHED, SEND, b"a\x03"]), "");
+fn each_direction_has_its_own_atom_cache() {
+    let mut connections = erlang_connection();
+    connections.assert_decodes_to(
+        Client,
+        &length_prefixed(&[NEW_ATOM_HEADER, SEND_CONTROL_MESSAGE, b"a\x01"]),
+        ":pg ← 1",
+    );
+    connections.assert_decodes_to(
+        Client,
+        &length_prefixed(&[CACHED_ATOM_HEADER, SEND_CONTROL_MESSAGE, b"a\x02"]),
+        ":pg ← 2",
+    );
+    connections.assert_decodes_to(Server, &length_prefixed(&[CACHED_ATOM_HEADER, SEND_CONTROL_MESSAGE, b"a\x03"]), "");
 }
 
 #[test]
-fn a_message_is_shown_with_the_packet_that_ends_it() {
-    let (mut all, bytes) = (erlang(), [framed(&[NEW, SEND, b"j"]), framed(&[])].concat());
-    all.check(Client, &bytes[..9], "");
-    all.check(Client, &bytes[9..], ":pg ← [] · tick");
+fn a_split_message_is_decoded_with_its_last_packet() {
+    let (mut connections, bytes) = (
+        erlang_connection(),
+        [length_prefixed(&[NEW_ATOM_HEADER, SEND_CONTROL_MESSAGE, b"j"]), length_prefixed(&[])].concat(),
+    );
+    connections.assert_decodes_to(Client, &bytes[..9], "");
+    connections.assert_decodes_to(Client, &bytes[9..], ":pg ← [] · tick");
 }
 
 #[test]
-fn nothing_is_read_after_a_gap_until_the_port_is_used_again() {
-    let mut all = erlang();
-    assert!(all.read(&packet(Client, 500), &[0; 400]).is_empty());
-    all.check(Client, &framed(&[]), "");
-    all.check(Client, HELLO, "handshake: this is a@b");
+fn decoding_stops_after_missing_bytes_until_the_port_is_reused() {
+    let mut connections = erlang_connection();
+    assert!(connections.read(&packet(Client, 500), &[0; 400]).is_empty());
+    connections.assert_decodes_to(Client, &length_prefixed(&[]), "");
+    connections.assert_decodes_to(Client, ERLANG_HELLO, "handshake: this is a@b");
 }
 
 #[test]
-fn terms_that_otp_25_has_encoded_are_shown_as_elixir() {
-    for (encoded, shown) in [
+fn formats_otp_25_terms_in_elixir_syntax() {
+    for (encoded, expected) in [
         ("g2gGZAABYWQADkVsaXhpci5Gb28uQmFyZAADbmlsZAADYSBiZAAB6XcD4piD", r#"{:a, Foo.Bar, nil, :"a b", :"é", :"☃"}"#),
         (
             "g2wAAAAFYv////9iAAABLEY/+AAAAAAAAG4JAAAAAAAAAAAAQG4aAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAABag==",
@@ -89,13 +100,17 @@ fn terms_that_otp_25_has_encoded_are_shown_as_elixir() {
         ),
     ] {
         let term = BASE64_STANDARD.decode(encoded).expect("it is base64");
-        erlang().check(Client, &framed(&[b"p\x83h\x04a\x06jjw\x02pg", &term]), &format!(":pg ← {shown}"));
+        erlang_connection().assert_decodes_to(
+            Client,
+            &length_prefixed(&[b"p\x83h\x04a\x06jjw\x02pg", &term]),
+            &format!(":pg ← {expected}"),
+        );
     }
 }
 
 #[test]
-fn signals_say_who_does_what_to_whom() {
-    for (signal, shown) in [
+fn formats_erlang_signals_with_sender_and_receiver() {
+    for (signal, expected) in [
         (&b"h\x03a\x01w\x01aw\x01b"[..], ":a links to :b"),
         (b"h\x04a\x13w\x01aw\x01bj", ":a monitors :b"),
         (b"h\x04a\x03w\x01aw\x01bw\x01x", ":b ← EXIT of :a: :x"),
@@ -105,77 +120,90 @@ fn signals_say_who_does_what_to_whom() {
         (b"h\x04a\x25a\x04w\x01ajh\x02l\0\0\0\x01w\x05aliasw\x01rw\x02ok", "→ :ok"),
         (b"h\x02a\x63j", "signal {99, []}"),
     ] {
-        erlang().check(Client, &framed(&[b"\x83D\0", signal]), shown);
+        erlang_connection().assert_decodes_to(Client, &length_prefixed(&[b"\x83D\0", signal]), expected);
     }
 }
 
 #[test]
-fn of_a_long_or_deep_term_the_beginning_is_shown() {
-    erlang().check(Client, &framed(&[b"\x83E", &[0; 16], &NEW[2..], SEND, b"l\xff\xff\xff\xffa\x01"]), ":pg ← [1, …]");
-    let deep = erlang().says(Client, &framed(&[NEW, SEND, &b"h\x01".repeat(100_000)]));
-    assert!(deep.contains("{…}") && deep.len() < 100, "{deep}");
+fn truncates_long_or_deeply_nested_terms() {
+    erlang_connection().assert_decodes_to(
+        Client,
+        &length_prefixed(&[b"\x83E", &[0; 16], &NEW_ATOM_HEADER[2..], SEND_CONTROL_MESSAGE, b"l\xff\xff\xff\xffa\x01"]),
+        ":pg ← [1, …]",
+    );
+    let nested_text = erlang_connection()
+        .decode_to_text(Client, &length_prefixed(&[NEW_ATOM_HEADER, SEND_CONTROL_MESSAGE, &b"h\x01".repeat(100_000)]));
+    assert!(nested_text.contains("{…}") && nested_text.len() < 100, "{nested_text}");
 }
 
 #[test]
-fn epmd_is_asked_for_a_port() {
-    let mut all = Connections::default();
-    all.check(Client, b"\0\x03zn2", "epmd: the port of n2?");
-    all.check(Server, b"w\0\x80\x01M\0", "→ port 32769");
+fn decodes_an_epmd_port_lookup() {
+    let mut connections = Connections::default();
+    connections.assert_decodes_to(Client, b"\0\x03zn2", "epmd: the port of n2?");
+    connections.assert_decodes_to(Server, b"w\0\x80\x01M\0", "→ port 32769");
 }
 
-fn postgres() -> Connections {
-    let mut all = Connections::default();
-    all.check(Client, b"\0\0\0\x10\0\x03\0\0user\0u\0\0", "starts a session");
-    all
+fn postgres_connection() -> Connections {
+    let mut connections = Connections::default();
+    connections.assert_decodes_to(Client, b"\0\0\0\x10\0\x03\0\0user\0u\0\0", "starts a session");
+    connections
 }
 
 #[test]
 fn postgres_shows_statements_and_results_and_no_password() {
-    let mut all = postgres();
-    all.check(Client, b"p\0\0\0\x07pw\0Q\0\0\0\x0dSELECT 7\0", "SELECT 7");
-    all.check(Client, b"B\0\0\0\x12\0s\0\0\0\0\x01\0\0\0\x017\0\0", "bind s(7)");
-    all.check(Server, b"D\0\0\0\x0f\0\x02\0\0\0\x017\xff\xff\xff\xffZ\0\0\0\x05I", "→ (7, NULL)");
-    all.check(Server, b"E\0\0\0\x10C40001\0Mno\0\0", "→ error 40001: no");
+    let mut connections = postgres_connection();
+    connections.assert_decodes_to(Client, b"p\0\0\0\x07pw\0Q\0\0\0\x0dSELECT 7\0", "SELECT 7");
+    connections.assert_decodes_to(Client, b"B\0\0\0\x12\0s\0\0\0\0\x01\0\0\0\x017\0\0", "bind s(7)");
+    connections.assert_decodes_to(Server, b"D\0\0\0\x0f\0\x02\0\0\0\x017\xff\xff\xff\xffZ\0\0\0\x05I", "→ (7, NULL)");
+    connections.assert_decodes_to(Server, b"E\0\0\0\x10C40001\0Mno\0\0", "→ error 40001: no");
 }
 
 #[test]
-fn postgres_goes_on_after_a_greeting_whose_end_is_missing() {
-    let mut all = postgres();
-    assert_eq!(all.read(&packet(Server, 415), b"R\0\0\0\x08\0\0\0\0S\0\0"), ["→ authenticated", "…"]);
-    all.check(Server, b"C\0\0\0\x0aBEGIN\0", "→ BEGIN");
+fn postgres_decoding_continues_after_a_truncated_greeting() {
+    let mut connections = postgres_connection();
+    assert_eq!(connections.read(&packet(Server, 415), b"R\0\0\0\x08\0\0\0\0S\0\0"), ["→ authenticated", "…"]);
+    connections.assert_decodes_to(Server, b"C\0\0\0\x0aBEGIN\0", "→ BEGIN");
 }
 
-fn nats() -> Connections {
-    let mut all = Connections::default();
-    all.check(Server, b"INFO {}\r\n", "INFO");
-    all
+fn nats_connection() -> Connections {
+    let mut connections = Connections::default();
+    connections.assert_decodes_to(Server, b"INFO {}\r\n", "INFO");
+    connections
 }
 
 #[test]
 fn nats_shows_payloads_and_no_password() {
-    let mut all = nats();
-    all.check(Client, b"CONNECT {\"pass\":\"x\"}\r\nPUB set 4\r\n1\r\n2\r\nPING\r\n", "CONNECT · PUB set 1 2 · PING");
-    all.check(Server, b"RMSG $G log 6\r\n\0name\x01\r\n", "RMSG $G log (6 bytes) name");
+    let mut connections = nats_connection();
+    connections.assert_decodes_to(
+        Client,
+        b"CONNECT {\"pass\":\"x\"}\r\nPUB set 4\r\n1\r\n2\r\nPING\r\n",
+        "CONNECT · PUB set 1 2 · PING",
+    );
+    connections.assert_decodes_to(Server, b"RMSG $G log 6\r\n\0name\x01\r\n", "RMSG $G log (6 bytes) name");
 }
 
 #[test]
 fn an_endless_nats_line_is_not_buffered() {
-    let mut all = nats();
+    let mut connections = nats_connection();
     for _ in 0..100 {
-        all.check(Client, &[b'x'; 1000], "");
+        connections.assert_decodes_to(Client, &[b'x'; 1000], "");
     }
-    assert!(all.0.is_empty());
+    assert!(connections.0.is_empty());
 }
 
 #[test]
 fn an_overlong_erlang_atom_is_not_cached() {
-    let mut all = erlang();
-    all.check(Client, &framed(&[b"\x83D\x01\x18\0\xff\xff", &vec![b'a'; 0xffff], b"R\0R\0"]), "");
-    assert!(all.0.is_empty());
+    let mut connections = erlang_connection();
+    connections.assert_decodes_to(
+        Client,
+        &length_prefixed(&[b"\x83D\x01\x18\0\xff\xff", &vec![b'a'; 0xffff], b"R\0R\0"]),
+        "",
+    );
+    assert!(connections.0.is_empty());
 }
 
 /// Generates a damaged message of one of the protocols.
-fn damaged_message() -> impl Strategy<Value = Vec<u8>> {
+fn corrupted_message() -> impl Strategy<Value = Vec<u8>> {
     let literals: [&[u8]; 7] = [
         b"Q\0\0\0\x0dSELECT 7\0B\0\0\0\x12\0s\0\0\0\0\x01\0\0\0\x017\0\0",
         b"D\0\0\0\x0f\0\x02\0\0\0\x017\xff\xff\xff\xffE\0\0\0\x10C40001\0Mno\0\0",
@@ -185,18 +213,22 @@ fn damaged_message() -> impl Strategy<Value = Vec<u8>> {
         b"HTTP/1.1 200 OK\r\nLocation: http://a/b\r\n\r\n{\"a\":[1]}",
         b"\0\0\0\x10{\"Ask\":[1,\"\xc3\xa9\"]}",
     ];
-    let erlang = framed(&[NEW, SEND, b"h\x03t\0\0\0\x01w\x01aa\x01l\0\0\0\x01n\x01\0\x07jm\0\0\0\x01x"]);
-    fuzz::mutated(select(literals.map(<[u8]>::to_vec).into_iter().chain([erlang]).collect::<Vec<_>>()))
+    let erlang_message = length_prefixed(&[
+        NEW_ATOM_HEADER,
+        SEND_CONTROL_MESSAGE,
+        b"h\x03t\0\0\0\x01w\x01aa\x01l\0\0\0\x01n\x01\0\x07jm\0\0\0\x01x",
+    ]);
+    fuzz::mutated(select(literals.map(<[u8]>::to_vec).into_iter().chain([erlang_message]).collect::<Vec<_>>()))
 }
 
 proptest! {
     #![proptest_config(fuzz::config())]
 
     #[test]
-    fn damaged_messages_give_the_same_text_however_they_are_split(bytes in damaged_message(), split in any::<Index>()) {
+    fn damaged_messages_give_the_same_text_however_they_are_split(bytes in corrupted_message(), split in any::<Index>()) {
         let (first, second) = bytes.split_at(split.index(bytes.len()));
         for side in [Client, Server] {
-            for connect in [erlang, postgres, nats] {
+            for connect in [erlang_connection, postgres_connection, nats_connection] {
                 let (mut whole, mut pieces) = (connect(), connect());
                 let expected = whole.read(&packet(side, bytes.len()), &bytes);
                 let texts = [first, second].map(|piece| pieces.read(&packet(side, piece.len()), piece)).concat();
@@ -204,16 +236,16 @@ proptest! {
                 prop_assert!(whole.0.is_empty() && pieces.0.is_empty() || texts == expected, "{texts:?} {expected:?}");
             }
         }
-        prop_assert!(message_text::text(&bytes).is_none_or(|text| text.len() <= 10 * bytes.len()));
+        prop_assert!(message_text::format_message(&bytes).is_none_or(|text| text.len() <= 10 * bytes.len()));
     }
 
     #[test]
     fn any_bytes_are_read_without_a_panic(bytes in prop::collection::vec(prop_oneof![0..4_u8, 68..122_u8, any::<u8>()], 0..60)) {
         for side in [Client, Server] {
-            for mut all in [erlang(), postgres(), nats(), Connections::default()] {
-                all.says(side, &bytes);
+            for mut connections in [erlang_connection(), postgres_connection(), nats_connection(), Connections::default()] {
+                connections.decode_to_text(side, &bytes);
             }
         }
-        prop_assert!(erlang().says(Client, &framed(&[NEW, SEND, &bytes])).starts_with(":pg ← "));
+        prop_assert!(erlang_connection().decode_to_text(Client, &length_prefixed(&[NEW_ATOM_HEADER, SEND_CONTROL_MESSAGE, &bytes])).starts_with(":pg ← "));
     }
 }

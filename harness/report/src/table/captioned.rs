@@ -34,30 +34,30 @@ pub(crate) struct CaptionedTable {
     /// One entry for each row of `table`.
     marks: Vec<RowMarks>,
     /// How many more there are.
-    pub left_out: usize,
+    pub omitted_rows: usize,
     /// Whether all cells but a row's heading are numbers.
-    pub(crate) is_numbers: bool,
+    pub(crate) is_numeric: bool,
 }
 
 impl CaptionedTable {
     /// A table of numbers.
-    pub(crate) fn numbers(caption: impl Into<String>, head: &[&'static str]) -> CaptionedTable {
+    pub(crate) fn new_numeric(caption: impl Into<String>, headings: &[&'static str]) -> CaptionedTable {
         CaptionedTable {
             caption: caption.into(),
-            table: Table::new(head),
+            table: Table::new(headings),
             marks: Vec::new(),
-            left_out: 0,
-            is_numbers: true,
+            omitted_rows: 0,
+            is_numeric: true,
         }
     }
 
     /// A table of words.
-    pub(crate) fn words(caption: impl Into<String>, head: &[&'static str]) -> CaptionedTable {
-        CaptionedTable { is_numbers: false, ..CaptionedTable::numbers(caption, head) }
+    pub(crate) fn new_text(caption: impl Into<String>, headings: &[&'static str]) -> CaptionedTable {
+        CaptionedTable { is_numeric: false, ..CaptionedTable::new_numeric(caption, headings) }
     }
 
     /// Adds a row without a name.
-    pub(crate) fn row(&mut self, cells: impl IntoIterator<Item = String>) {
+    pub(crate) fn add_row(&mut self, cells: impl IntoIterator<Item = String>) {
         self.push(MarkedRow { cells: cells.into_iter().collect(), ..MarkedRow::default() });
     }
 
@@ -89,17 +89,18 @@ impl CaptionedTable {
         &self.marks
     }
 
-    /// Keeps the first `most` rows, and says so.
-    pub(crate) fn at_most(mut self, most: usize) -> CaptionedTable {
-        self.left_out += self.marks.len().saturating_sub(most);
-        self.table.rows.truncate(most);
-        self.marks.truncate(most);
+    /// Keeps the first `max_rows` rows, and says so.
+    pub(crate) fn truncated(mut self, max_rows: usize) -> CaptionedTable {
+        self.omitted_rows += self.marks.len().saturating_sub(max_rows);
+        self.table.rows.truncate(max_rows);
+        self.marks.truncate(max_rows);
         self
     }
 
     /// The note on what is not shown, if anything is.
-    pub(crate) fn note(&self) -> Option<String> {
-        (self.left_out > 0)
-            .then(|| format!("Rows omitted: {}. The files in the run directory have the complete data.", self.left_out))
+    pub(crate) fn omission_note(&self) -> Option<String> {
+        (self.omitted_rows > 0).then(|| {
+            format!("Rows omitted: {}. The files in the run directory have the complete data.", self.omitted_rows)
+        })
     }
 }

@@ -43,9 +43,9 @@ impl Table {
     /// Reads what [`Table::csv`] writes; an `Err` says which line is not of the table.
     pub fn from_csv(text: &str) -> Result<Table, csv::Error> {
         let mut reader = csv::Reader::from_reader(text.as_bytes());
-        let owned = |line: &csv::StringRecord| line.iter().map(str::to_owned).collect();
-        let head = owned(reader.headers()?);
-        let rows = reader.records().map(|line| Ok(owned(&line?))).collect::<Result<_, csv::Error>>()?;
+        let to_cells = |line: &csv::StringRecord| line.iter().map(str::to_owned).collect();
+        let head = to_cells(reader.headers()?);
+        let rows = reader.records().map(|line| Ok(to_cells(&line?))).collect::<Result<_, csv::Error>>()?;
         Ok(Table { head, rows })
     }
 
@@ -55,7 +55,7 @@ impl Table {
     }
 
     /// Columns that stand below each other, for a terminal.
-    pub fn plain(&self) -> String {
+    pub fn to_plain_text(&self) -> String {
         self.aligned_lines(false).iter().flat_map(|line| [line.trim_end(), "\n"]).collect()
     }
 
@@ -71,14 +71,14 @@ impl Table {
     /// all columns except the first are aligned to the right.
     pub(crate) fn aligned_lines(&self, is_numeric: bool) -> Vec<String> {
         let widths = self.column_widths();
-        let line = |cells: &Vec<String>| {
+        let format_line = |cells: &Vec<String>| {
             let padded = widths.iter().enumerate().map(|(index, width)| {
                 let alignment = if is_numeric && index > 0 { Alignment::Right } else { Alignment::Left };
                 pad_str(cells.get(index).map_or("", String::as_str), *width, alignment, None)
             });
             padded.collect::<Vec<_>>().join("  ")
         };
-        std::iter::once(&self.head).chain(&self.rows).map(line).collect()
+        std::iter::once(&self.head).chain(&self.rows).map(format_line).collect()
     }
 
     /// Returns a copy of the table in which `convert` has been applied to every heading and cell.
@@ -132,8 +132,8 @@ pub struct Row<'s> {
 impl<'s> Row<'s> {
     /// The text of a column; empty if there is no such column.
     pub fn text(&self, column: &str) -> &'s str {
-        let at = self.head.iter().position(|name| name == column);
-        at.and_then(|at| self.cells.get(at)).map_or("", String::as_str)
+        let index = self.head.iter().position(|name| name == column);
+        index.and_then(|index| self.cells.get(index)).map_or("", String::as_str)
     }
 
     /// The number of a column, where there is one.
@@ -147,11 +147,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn shows_the_same_cells_in_every_form() {
+    fn formats_cells_as_text_csv_and_markdown() {
         let mut table = Table::new(&["bug", "seen"]);
         table.rows.push(vec!["a|b".into(), "x, \"y\"".into()]);
         table.rows.push(vec!["[c](d)".into(), "<b>".into()]);
-        assert_eq!(table.plain(), "bug     seen\na|b     x, \"y\"\n[c](d)  <b>\n");
+        assert_eq!(table.to_plain_text(), "bug     seen\na|b     x, \"y\"\n[c](d)  <b>\n");
         assert_eq!(table.csv(), "bug,seen\na|b,\"x, \"\"y\"\"\"\n[c](d),<b>\n");
         assert_eq!(Table::from_csv(&table.csv()).unwrap(), table);
         let seen: Vec<&str> = table.rows().map(|row| row.text("seen")).collect();

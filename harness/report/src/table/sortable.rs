@@ -16,28 +16,28 @@ pub struct Column<T: 'static> {
 
 impl<T> Column<T> {
     /// What the script sorts a cell by; a cell without a number stands last.
-    fn data(&self, row: &T) -> Option<String> {
+    fn sort_key_attribute(&self, row: &T) -> Option<String> {
         self.key.map(|key| key(row).map(|key| format!("{key:.6}")).unwrap_or_default())
     }
 }
 
 /// The headings.
-pub fn heads<T>(columns: &[Column<T>]) -> Markup {
+pub fn render_headings<T>(columns: &[Column<T>]) -> Markup {
     html! { @for column in columns { th.words[column.key.is_none()] scope="col" title=(column.about) { (column.name) } } }
 }
 
 /// The cells of a row, the first of which is its heading, and leads to a page if there is one.
-pub fn cells<T>(columns: &[Column<T>], row: &T, page: Option<&str>) -> Markup {
+pub fn render_cells<T>(columns: &[Column<T>], row: &T, link_url: Option<&str>) -> Markup {
     html! {
-        @for (at, column) in columns.iter().enumerate() {
-            @if let (0, Some(page)) = (at, page) { th scope="row" { a href=(page) { ((column.text)(row)) } } }
-            @else if at == 0 { th scope="row" { ((column.text)(row)) } }
-            @else { td data-key=[column.data(row)] { ((column.text)(row)) } }
+        @for (index, column) in columns.iter().enumerate() {
+            @if let (0, Some(link_url)) = (index, link_url) { th scope="row" { a href=(link_url) { ((column.text)(row)) } } }
+            @else if index == 0 { th scope="row" { ((column.text)(row)) } }
+            @else { td data-key=[column.sort_key_attribute(row)] { ((column.text)(row)) } }
         }
     }
 }
 
 /// What the columns show, for whoever can't hover over a heading.
-pub fn legend<T>(columns: &[Column<T>]) -> Markup {
+pub fn render_legend<T>(columns: &[Column<T>]) -> Markup {
     html! { dl { @for column in columns { dt { (column.name) } dd { (column.about) } } } }
 }

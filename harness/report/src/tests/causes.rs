@@ -3,37 +3,36 @@ use std::path::Path;
 use crate::Report;
 use crate::capsule::Capsule;
 use crate::judge::Overall;
-use crate::mechanism::cause;
+use crate::mechanism::find_cause;
 use crate::pipeline::Trial;
 use crate::plan::case::Case;
 use crate::registry::Registry;
-use crate::story::Story;
+use crate::story::ReportContext;
 use crate::untrusted;
 
 /// A story that needs other faults than its run had tells of something that did not happen.
 #[test]
-fn every_counterexample_comes_about_by_a_way_that_needs_only_its_own_faults() {
+fn every_counterexample_has_a_cause_that_matches_its_faults() {
     let gallery = Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../../results/gallery"));
-    let folders = gallery.read_dir().expect("the repository contains the gallery");
-    let (mut explained, mut untold) = (0, Vec::new());
-    for folder in folders.map(|folder| folder.expect("the gallery is readable").path()).filter(|folder| folder.is_dir())
-    {
-        let capsule: Capsule = untrusted::json(&folder.join("capsule.json")).expect("the file is a valid capsule");
-        let case = Case::of(capsule.plan, &Registry::builtin()).expect("the plan is valid");
-        let trial = Trial::of(case).expect("the run needs no external program");
+    let entries = gallery.read_dir().expect("the repository contains the gallery");
+    let (mut explained_count, mut unexplained) = (0, Vec::new());
+    for dir in entries.map(|dir| dir.expect("the gallery is readable").path()).filter(|dir| dir.is_dir()) {
+        let capsule: Capsule = untrusted::read_json(&dir.join("capsule.json")).expect("the file is a valid capsule");
+        let case = Case::from_plan(capsule.plan, &Registry::builtin()).expect("the plan is valid");
+        let trial = Trial::run(case).expect("the run needs no external program");
         let Trial { case, recording, results } = &trial;
         if !matches!(results.overall, Overall::Invalid | Overall::Liveness) {
             continue;
         }
         let report = Report { case, recording, results, replay: "", frequency: None };
-        if cause(&Story::of(&report)).is_some() {
-            explained += 1;
+        if find_cause(&ReportContext::new(&report)).is_some() {
+            explained_count += 1;
         } else {
-            untold.push(folder);
+            unexplained.push(dir);
         }
     }
     assert!(
-        untold.is_empty() && explained > 30,
-        "{explained} counterexamples have an explanation, but these do not: {untold:?}"
+        unexplained.is_empty() && explained_count > 30,
+        "{explained_count} counterexamples have an explanation, but these do not: {unexplained:?}"
     );
 }

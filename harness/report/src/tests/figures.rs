@@ -1,19 +1,19 @@
 //! The figures show what the run holds.
 
 use netsplit_nemesis::{Skew, Target};
-use netsplit_runtime::node::monitor::states::{NodeState, Says};
+use netsplit_runtime::node::monitor::states::{NodeState, StateChange};
 
 use super::*;
 
 /// Clients ask n1 at 100 ms and it answers at 120 ms; what they send it at 130 ms is lost.
-pub(super) fn one_lost_message() -> MessageLog {
-    let message = |ms: u64, from, to, dialled, what, size_bytes| Message {
+pub(super) fn log_with_one_lost_message() -> MessageLog {
+    let message = |ms: u64, from, to, is_from_client, event, size_bytes| Message {
         time_ns: ms * 1_000_000,
         from,
         to,
         port: 4000,
-        dialled,
-        what,
+        dialled: is_from_client,
+        what: event,
         size_bytes,
     };
     let messages = vec![
@@ -28,41 +28,41 @@ pub(super) fn one_lost_message() -> MessageLog {
 }
 
 #[test]
-fn the_diagram_shows_which_messages_a_fault_lost_or_held() {
-    let mut sample = invalid("http://a");
-    sample.recording.record = one_lost_message();
+fn the_diagram_shows_lost_and_delayed_messages() {
+    let mut sample = invalid_run("http://a");
+    sample.recording.record = log_with_one_lost_message();
     sample.case.plan.latencies = vec![Latency { a: "n1".into(), b: "clients".into(), ms: 5 }];
     let page = sample.html();
     assert!(page.contains("clients → n1, 70 bytes, sent 0.100 s, arrived: 0.105 s"));
     assert!(page.contains("n1 → clients, 30 bytes, sent 0.110 s, arrived: 0.120 s"));
     assert!(page.contains("n1 served <a href=\"#e1-0\" data-op=\"e1-0\">#0</a> from its local state"));
     assert!(page.contains("clients → n1, 71 bytes, sent 0.130 s, arrived: never read"));
-    let cut = |kind, at_ms| {
+    let partition_schedule = |kind, at_ms| {
         let sides = vec![vec!["n1".to_owned()], vec!["clients".to_owned()]];
         vec![Step { id: 0, at_ms, lasts_ms: 20, mid_sync: false, fault: Fault::Cut { kind, sides } }]
     };
-    sample.case.plan.schedule = cut(CutKind::Drop, 125);
+    sample.case.plan.schedule = partition_schedule(CutKind::Drop, 125);
     assert!(sample.html().contains("sent 0.130 s, arrived: lost"));
     sample.recording.record.messages.push(Message {
         time_ns: 170_000_000,
         what: MessageEvent::Deliver,
         ..sample.recording.record.messages[5]
     });
-    sample.case.plan.schedule = cut(CutKind::Stall, 125);
+    sample.case.plan.schedule = partition_schedule(CutKind::Stall, 125);
     assert!(sample.html().contains("sent 0.130 s, arrived: delayed until 0.170 s"));
 }
 
 #[test]
-fn draws_the_unknown_write_to_the_end_of_the_window() {
-    let page = invalid("http://a").html();
+fn draws_an_indeterminate_write_to_the_end_of_the_axis() {
+    let page = invalid_run("http://a").html();
     let bar = page.split("<rect class=\"bar info around").nth(1).expect("the unknown write has a bar");
-    let number = |name: &str| -> u64 { attributes(bar, name)[0].parse().unwrap() };
-    assert_eq!(number("x") + number("width"), crate::axis::RIGHT);
+    let numeric_attribute = |name: &str| -> u64 { attribute_values(bar, name)[0].parse().unwrap() };
+    assert_eq!(numeric_attribute("x") + numeric_attribute("width"), crate::axis::PLOT_RIGHT);
 }
 
 #[test]
-fn draws_how_wrong_each_clock_was_and_tells_it_as_a_table() {
-    let mut sample = invalid("http://a");
+fn shows_clock_skew_as_a_chart_and_a_table() {
+    let mut sample = invalid_run("http://a");
     assert!(!sample.html().contains("Clock skew over time"));
     let hosts = vec![Target::Host("n2".into())];
     let fault = Fault::Skew { hosts, clock: Skew::Jump(-40) };
@@ -76,47 +76,51 @@ fn draws_how_wrong_each_clock_was_and_tells_it_as_a_table() {
 }
 
 /// A run that ends with a read at each of two nodes.
-fn ends_with(answers: [&str; 2]) -> Sample {
+fn run_with_final_reads(responses: [&str; 2]) -> SampleRun {
     let mut events = vec![(100, 1, Kind::Invoke, "write", "x".into()), (120, 1, Kind::Ok, "write", "x".into())];
-    for (process, answer) in (2..).zip(answers) {
+    for (process, response) in (2..).zip(responses) {
         events.push((2600, process, Kind::Invoke, "read", Value::Nil));
-        events.push((2600 + 100 * process, process, Kind::Ok, "read", answer.into()));
+        events.push((2600 + 100 * process, process, Kind::Ok, "read", response.into()));
     }
     let mut history = history(&events);
     for event in &mut history.events[4..] {
         event.node = Some("n2".into());
     }
     let results = results(&history, Overall::Valid, Verdict::VALID);
-    let mut sample = Sample::of(history, results);
+    let mut sample = SampleRun::new(history, results);
     sample.case.plan.finale = vec![netsplit_workloads::Op::on("a", "read", &[])];
     sample
 }
 
 #[test]
-fn tells_when_the_nodes_came_to_the_same_or_who_did_not() {
-    for text in [ends_with(["x", "x"]).html(), ends_with(["x", "x"]).report().markdown()] {
+fn reports_the_convergence_time_or_the_diverging_nodes() {
+    for text in [run_with_final_reads(["x", "x"]).html(), run_with_final_reads(["x", "x"]).report().markdown()] {
         assert!(
-            flat(&text).contains("All nodes returned the same final values. The last response arrived 900 ms after"),
+            collapse_whitespace(&text)
+                .contains("All nodes returned the same final values. The last response arrived 900 ms after"),
             "{text}"
         );
     }
-    let page = ends_with(["x", "y"]).html();
+    let page = run_with_final_reads(["x", "y"]).html();
     assert!(page.contains("The nodes did not converge. The final reads at n2 differ from"), "{page}");
     assert!(page.contains("class=\"dots bad\" d=\"M"), "no dot is red");
-    assert!(!valid().html().contains("Final reads at each node"), "a run without final reads must not have the chart");
+    assert!(
+        !valid_run().html().contains("Final reads at each node"),
+        "a run without final reads must not have the chart"
+    );
 }
 
 #[test]
-fn a_node_has_its_role_and_what_it_stores_at_every_moment() {
-    let mut sample = invalid("x");
-    let said = |ms, says| NodeState { at: Duration::from_millis(ms), node: "n1".into(), says };
-    let holds = |key: &str, value: &str| Says::Holds(key.into(), Some(value.into()));
-    let key = evidence("x").key.trim_matches('"').to_owned();
+fn shows_the_role_and_stored_value_of_each_node_over_time() {
+    let mut sample = invalid_run("x");
+    let node_state = |ms, state| NodeState { at: Duration::from_millis(ms), node: "n1".into(), says: state };
+    let stores = |key: &str, value: &str| StateChange::Holds(key.into(), Some(value.into()));
+    let key = stale_read_evidence("x").key.trim_matches('"').to_owned();
     sample.recording.states = vec![
-        said(0, Says::Role("leader, term 1".into())),
-        said(0, holds("another", "unseen")),
-        said(1, holds(&key, "https://old <b>")),
-        said(1_000_000, Says::Nothing),
+        node_state(0, StateChange::Role("leader, term 1".into())),
+        node_state(0, stores("another", "unseen")),
+        node_state(1, stores(&key, "https://old <b>")),
+        node_state(1_000_000, StateChange::Nothing),
     ];
     let page = sample.html();
     let states = page.split("data-states=\"").nth(1).and_then(|rest| rest.split('"').next()).expect("n1 has a row");

@@ -7,23 +7,23 @@ use netsplit_runtime::catalog::{Catalog, DeliberateBug};
 use super::*;
 use crate::capsule::Capsule;
 use crate::pipeline::Trial;
-use crate::tests::found::found;
+use crate::tests::failing_run::find_failing_run;
 use crate::untrusted;
 
 const ROOT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 const MAX_WORDS: usize = 600;
 
 fn report(Trial { case, recording, results }: &Trial) -> Report<'_> {
-    Report { case, recording, results, replay: REPLAY, frequency: None }
+    Report { case, recording, results, replay: REPLAY_COMMAND, frequency: None }
 }
 
-fn line(report: &Report<'_>, label: &str) -> String {
-    let line = report.summary().into_iter().find(|(known, _)| *known == label);
+fn summary_line(report: &Report<'_>, label: &str) -> String {
+    let line = report.summary().into_iter().find(|(line_label, _)| *line_label == label);
     line.unwrap_or_else(|| panic!("the summary has no {label} line")).1
 }
 
 /// Counts the visible words before the first fold, including the labels of the timeline.
-fn words_before_the_first_fold(page: &str) -> usize {
+fn count_words_above_the_fold(page: &str) -> usize {
     let top = &page[page.find("<body").unwrap()..page.find("<details").unwrap()];
     // The content of an SVG `title` is a tooltip.
     let texts = top.split('<').filter(|tag| !tag.starts_with("title")).filter_map(|tag| tag.split_once('>'));
@@ -39,58 +39,58 @@ fn assert_is_short_and_complete(trial: &Trial) {
     }
     assert_eq!(labels, ["Expected", "Observed", "Trigger", "Cause", "Code", "Fix"], "{name}");
     let page = report.html();
-    let words = words_before_the_first_fold(&page);
+    let words = count_words_above_the_fold(&page);
     assert!(words <= MAX_WORDS, "{name} has {words} words before the first fold");
     assert_eq!(page.matches("<h2").count(), 5, "{name}");
     assert!(page.find("<svg").unwrap() < page.find("<table").unwrap(), "{name} must start with the timeline");
 }
 
 #[test]
-fn every_report_of_the_gallery_has_a_short_and_complete_top() {
+fn every_gallery_report_has_a_short_and_complete_summary() {
     let entries = Path::new(ROOT).join("results/gallery").read_dir().expect("the repository contains the gallery");
     for directory in entries.map(|entry| entry.unwrap().path()).filter(|path| path.is_dir()) {
-        let capsule: Capsule = untrusted::json(&directory.join("capsule.json")).unwrap();
-        let trial = Trial::of(Case::of(capsule.plan, &Registry::builtin()).unwrap()).unwrap();
+        let capsule: Capsule = untrusted::read_json(&directory.join("capsule.json")).unwrap();
+        let trial = Trial::run(Case::from_plan(capsule.plan, &Registry::builtin()).unwrap()).unwrap();
         assert_is_short_and_complete(&trial);
     }
 }
 
 #[test]
-fn a_run_that_was_not_shrunk_has_a_short_and_complete_top() {
-    let (trial, _) = found("crdt-sum", "counter", "partition");
+fn an_unshrunk_run_has_a_short_and_complete_summary() {
+    let (trial, _) = find_failing_run("crdt-sum", "counter", "partition");
     assert_is_short_and_complete(&trial);
-    assert!(line(&report(&trial), "Trigger").ends_with("Run `netsplit shrink` to find out."));
-    assert!(line(&report(&trial), "Fix").ends_with("The correct implementation, crdt, has this fix."));
+    assert!(summary_line(&report(&trial), "Trigger").ends_with("Run `netsplit shrink` to find out."));
+    assert!(summary_line(&report(&trial), "Fix").ends_with("The correct implementation, crdt, has this fix."));
 }
 
 #[test]
 fn every_buggy_variant_has_a_location_and_a_fix_that_leads_to_a_correct_implementation() {
     let registry = Registry::builtin();
     for name in Catalog::linked().bugs.iter().map(|bug| bug.system) {
-        let bug = DeliberateBug::of(name).unwrap_or_else(|| panic!("{name} has no entry in system/bugs.rs"));
+        let bug = DeliberateBug::for_system(name).unwrap_or_else(|| panic!("{name} has no entry in system/bugs.rs"));
         let source = std::fs::read_to_string(Path::new(ROOT).join(bug.path)).unwrap();
         let lines: Vec<&str> = source.lines().map(str::trim).collect();
         assert_eq!(lines[bug.line - 2], format!("// Deliberate bug in `{name}`."));
         assert!(!lines[bug.line - 1].is_empty() && !lines[bug.line - 1].starts_with("//"), "{name} points to no code");
 
-        let mut sample = invalid("http://a");
+        let mut sample = invalid_run("http://a");
         sample.case.system = registry.system(name).unwrap();
         // No variant can run this plan, so the test does not simulate anything.
         sample.case.plan.workload = "unknown".into();
-        assert_eq!(line(&sample.report(), "Code"), format!("{}:{}", bug.path, bug.line));
-        let fix = line(&sample.report(), "Fix");
-        let named = fix.split_once("The correct implementation").or_else(|| fix.split_once(" for this fix, and"));
-        let (_, rest) = named.unwrap_or_else(|| panic!("{name}: {fix}"));
+        assert_eq!(summary_line(&sample.report(), "Code"), format!("{}:{}", bug.path, bug.line));
+        let fix = summary_line(&sample.report(), "Fix");
+        let fix_parts = fix.split_once("The correct implementation").or_else(|| fix.split_once(" for this fix, and"));
+        let (_, rest) = fix_parts.unwrap_or_else(|| panic!("{name}: {fix}"));
         let correct = rest.split([' ', ',', '.']).find(|word| !word.is_empty()).unwrap();
-        assert!(registry.system(correct).is_ok() && DeliberateBug::of(correct).is_none(), "{name}: {fix}");
+        assert!(registry.system(correct).is_ok() && DeliberateBug::for_system(correct).is_none(), "{name}: {fix}");
     }
 }
 
 #[test]
 fn the_location_is_a_link_only_inside_the_repository() {
-    let mut sample = invalid("http://a");
+    let mut sample = invalid_run("http://a");
     sample.case.system = &STALE_CACHE;
-    let bug = DeliberateBug::of(STALE_CACHE.name).unwrap();
+    let bug = DeliberateBug::for_system(STALE_CACHE.name).unwrap();
     let url = format!("../../../{}#L{}", bug.path, bug.line);
     let root = Path::new(ROOT).canonicalize().unwrap();
     let (page, markdown) = sample.report().files(&root.join("results/gallery/example"), None);
@@ -101,10 +101,10 @@ fn the_location_is_a_link_only_inside_the_repository() {
 
 #[test]
 fn expected_names_the_guarantee_of_the_checker_that_failed() {
-    let mut sample = invalid("http://a");
+    let mut sample = invalid_run("http://a");
     for (checker, guarantee) in [("leader", "(mutual exclusion)"), ("swaps", "(atomicity"), ("mine", "mine checker")] {
         sample.results.verdicts[0].checker = checker.into();
-        let expected = line(&sample.report(), "Expected");
+        let expected = summary_line(&sample.report(), "Expected");
         assert!(expected.contains(guarantee) && !expected.contains("linearizability"), "{expected}");
         assert!(!sample.html().contains("Consistency model:"), "{checker}");
     }
@@ -117,12 +117,14 @@ fn expected_does_not_attribute_a_guarantee_to_a_built_in_server() {
         ("redis-sentinel", "checked for linearizability, which this configuration does not guarantee."),
         ("etcd", "checked for linearizability."),
     ] {
-        let server =
-            netsplit_programs::cluster::ready_made::READY_MADE.iter().find(|server| server.name == name).unwrap();
-        let (mut sample, cluster) = (valid(), server.cluster());
+        let server = netsplit_programs::cluster::ready_made::BUILT_IN_CLUSTERS
+            .iter()
+            .find(|server| server.name == name)
+            .unwrap();
+        let (mut sample, cluster) = (valid_run(), server.cluster());
         sample.case.system = cluster.system();
         sample.case.plan.cluster = Some(cluster);
-        let expected = line(&sample.report(), "Expected");
+        let expected = summary_line(&sample.report(), "Expected");
         assert!(expected.ends_with(ending), "{expected}");
     }
 }

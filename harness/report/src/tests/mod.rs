@@ -1,17 +1,17 @@
 //! A small run, described in every form.
 
 mod causes;
-mod denials;
+pub(crate) mod failing_run;
 mod figures;
 mod first_screen;
-pub(crate) mod found;
 mod observed;
 mod orders;
+mod rejected_operations;
 mod statements;
 mod summary;
 mod terminal;
+mod trigger;
 mod untrusted;
-mod why;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -23,16 +23,16 @@ use netsplit_runtime::net::message_log::{Message, MessageEvent, MessageLog};
 use netsplit_systems::shortener::failover::REDIS_WAIT;
 use netsplit_systems::shortener::redis::weakened::STALE_CACHE;
 
-use super::{Frequency, Paper, Report};
-use crate::judge::{Effect, Judged, Overall, Results};
+use super::{Frequency, Report, TerminalOptions};
+use crate::judge::{CheckerResult, Effect, Overall, Results};
 use crate::plan::case::Case;
 use crate::plan::{Latency, Plan, RedisKind};
 use crate::recording::{Recording, Stuck};
 use crate::registry::Registry;
 
-const REPLAY: &str = "netsplit replay results/runs/redis-register-crash-7/capsule.json";
+const REPLAY_COMMAND: &str = "netsplit replay results/runs/redis-register-crash-7/capsule.json";
 
-fn plan() -> Plan {
+fn sample_plan() -> Plan {
     Plan {
         setup: Vec::new(),
         swarm: Vec::new(),
@@ -76,7 +76,7 @@ fn history(events: &[(u64, u64, Kind, &str, Value)]) -> History {
 }
 
 /// A write of `url`, an unknown write, and a read that misses the first.
-fn stale(url: &str) -> History {
+fn stale_read_history(url: &str) -> History {
     history(&[
         (100, 1, Kind::Invoke, "write", Value::from(url)),
         (120, 1, Kind::Ok, "write", Value::from(url)),
@@ -87,7 +87,7 @@ fn stale(url: &str) -> History {
     ])
 }
 
-fn evidence(text: &str) -> Evidence {
+fn stale_read_evidence(text: &str) -> Evidence {
     Evidence {
         anomaly: "stale-read".into(),
         summary: format!("#3 does not see {text}"),
@@ -112,11 +112,11 @@ fn results(history: &History, overall: Overall, verdict: Verdict) -> Results {
     let windows = [(Duration::from_millis(400), Duration::from_millis(600))];
     Results {
         overall,
-        verdicts: vec![Judged { checker: "linearizable".into(), verdict }],
+        verdicts: vec![CheckerResult { checker: "linearizable".into(), verdict }],
         vacuous: None,
         stuck: Vec::new(),
         effects: vec![effect(1, 3), effect(2, 0)],
-        stats: Stats::of(history, &windows).unwrap(),
+        stats: Stats::from_history(history, &windows).unwrap(),
         messages: 42,
         simulated: Duration::from_millis(2500),
         digest: "abcd".into(),
@@ -125,18 +125,18 @@ fn results(history: &History, overall: Overall, verdict: Verdict) -> Results {
 }
 
 /// A run to be described.
-struct Sample {
+struct SampleRun {
     case: Case,
     recording: Recording,
     results: Results,
     frequency: Option<Frequency>,
 }
 
-impl Sample {
-    fn of(history: History, results: Results) -> Sample {
+impl SampleRun {
+    fn new(history: History, results: Results) -> SampleRun {
         let recording = Recording { history, ..Recording::default() };
-        Sample {
-            case: Case::of(plan(), &Registry::builtin()).expect("the plan is valid"),
+        SampleRun {
+            case: Case::from_plan(sample_plan(), &Registry::builtin()).expect("the plan is valid"),
             recording,
             results,
             frequency: None,
@@ -144,8 +144,8 @@ impl Sample {
     }
 
     fn report(&self) -> Report<'_> {
-        let Sample { case, recording, results, frequency } = self;
-        Report { case, recording, results, replay: REPLAY, frequency: *frequency }
+        let SampleRun { case, recording, results, frequency } = self;
+        Report { case, recording, results, replay: REPLAY_COMMAND, frequency: *frequency }
     }
 
     fn html(&self) -> String {
@@ -153,41 +153,41 @@ impl Sample {
     }
 
     fn terminal(&self) -> String {
-        self.report().terminal(Paper { width: 80, is_coloured: false })
+        self.report().terminal(TerminalOptions { width: 80, is_coloured: false })
     }
 
     /// In all three forms.
-    fn everywhere(&self) -> [String; 3] {
+    fn render_all_formats(&self) -> [String; 3] {
         [self.html(), self.report().markdown(), self.terminal()]
     }
 }
 
-fn invalid(url: &str) -> Sample {
-    let history = stale(url);
-    let results = results(&history, Overall::Invalid, Verdict::Invalid(vec![evidence(url)]));
-    Sample::of(history, results)
+fn invalid_run(url: &str) -> SampleRun {
+    let history = stale_read_history(url);
+    let results = results(&history, Overall::Invalid, Verdict::Invalid(vec![stale_read_evidence(url)]));
+    SampleRun::new(history, results)
 }
 
-fn valid() -> Sample {
-    let history = stale("x");
+fn valid_run() -> SampleRun {
+    let history = stale_read_history("x");
     let results = results(&history, Overall::Valid, Verdict::VALID);
-    Sample::of(history, results)
+    SampleRun::new(history, results)
 }
 
 /// A text without its line breaks.
-fn flat(text: &str) -> String {
+fn collapse_whitespace(text: &str) -> String {
     text.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 /// The quoted values of an attribute, wherever it stands in a tag of the page.
-fn attributes<'p>(page: &'p str, name: &str) -> Vec<&'p str> {
-    let from = format!(" {name}=\"");
-    page.split(&from).skip(1).map(|rest| &rest[..rest.find('"').unwrap()]).collect()
+fn attribute_values<'p>(page: &'p str, name: &str) -> Vec<&'p str> {
+    let prefix = format!(" {name}=\"");
+    page.split(&prefix).skip(1).map(|rest| &rest[..rest.find('"').unwrap()]).collect()
 }
 
 #[test]
-fn links_every_named_operation_to_its_row_and_from_there_to_its_bar() {
-    let page = invalid("http://a").html();
+fn links_each_mentioned_operation_to_its_table_row_and_timeline_bar() {
+    let page = invalid_run("http://a").html();
     for index in [0, 3] {
         assert!(page.contains(&format!("<a href=\"#e1-{index}\" data-op=\"e1-{index}\">#{index}</a>")), "#{index}");
         assert!(page.contains(&format!("<tr id=\"e1-{index}\"")), "#{index} has no row");
@@ -198,26 +198,26 @@ fn links_every_named_operation_to_its_row_and_from_there_to_its_bar() {
 }
 
 #[test]
-fn says_what_was_promised_what_was_seen_and_how_to_see_it_again() {
-    for text in invalid("http://a").everywhere() {
-        for said in [
+fn reports_the_guarantee_the_violation_and_the_replay_command() {
+    for text in invalid_run("http://a").render_all_formats() {
+        for expected in [
             "(linearizability). redis guarantees this",
             "does not see http://a",
             "no valid order exists",
-            REPLAY,
+            REPLAY_COMMAND,
             "abcd",
         ] {
-            assert!(flat(&text).contains(said), "`{said}` is missing in:\n{text}");
+            assert!(collapse_whitespace(&text).contains(expected), "`{expected}` is missing in:\n{text}");
         }
     }
 }
 
 #[test]
-fn has_its_parts_in_order() {
-    let mut sample = invalid("http://a");
-    sample.recording.record = figures::one_lost_message();
+fn sections_appear_in_order() {
+    let mut sample = invalid_run("http://a");
+    sample.recording.record = figures::log_with_one_lost_message();
     let page = sample.html();
-    let parts = [
+    let section_ids = [
         "witness",
         "orders",
         "argument",
@@ -233,42 +233,43 @@ fn has_its_parts_in_order() {
         "blind",
         "words",
     ];
-    let places: Vec<usize> = parts
+    let offsets: Vec<usize> = section_ids
         .iter()
-        .map(|part| page.find(&format!("<h3 id=\"{part}\"")).unwrap_or_else(|| panic!("no {part}")))
+        .map(|section_id| page.find(&format!("<h3 id=\"{section_id}\"")).unwrap_or_else(|| panic!("no {section_id}")))
         .collect();
-    assert!(places.is_sorted(), "{places:?}");
+    assert!(offsets.is_sorted(), "{offsets:?}");
 }
 
 #[test]
-fn a_claim_is_told_of_the_faults_of_the_run_and_of_no_others() {
-    let mut sample = valid();
-    let says = |sample: &Sample, said: &str| assert!(sample.html().contains(said), "`{said}` is missing");
-    says(&sample, "(linearizability). redis guarantees this under crash faults.");
+fn states_the_guarantee_only_for_the_faults_of_the_run() {
+    let mut sample = valid_run();
+    let assert_html_contains =
+        |sample: &SampleRun, expected: &str| assert!(sample.html().contains(expected), "`{expected}` is missing");
+    assert_html_contains(&sample, "(linearizability). redis guarantees this under crash faults.");
     sample.case.plan.nemesis = "none".into();
-    says(&sample, "(linearizability). redis guarantees this when there are no faults.");
+    assert_html_contains(&sample, "(linearizability). redis guarantees this when there are no faults.");
     sample.case.system = &STALE_CACHE;
-    says(&sample, "(linearizability). This variant has a deliberate bug, so other runs may fail.");
+    assert_html_contains(&sample, "(linearizability). This variant has a deliberate bug, so other runs may fail.");
     sample.case.plan.nemesis = "crash".into();
-    says(&sample, "(linearizability). redis-stale-cache does not guarantee this under crash faults.");
+    assert_html_contains(&sample, "(linearizability). redis-stale-cache does not guarantee this under crash faults.");
 }
 
 #[test]
-fn the_mechanism_names_the_variant_that_prevents_it_and_how_to_run_it() {
-    let mut sample = invalid("http://a");
+fn names_the_fixed_variant_and_the_command_to_run_it() {
+    let mut sample = invalid_run("http://a");
     sample.case.system = &STALE_CACHE;
-    for text in sample.everywhere() {
+    for text in sample.render_all_formats() {
         assert!(text.contains("The variant redis has this fix"), "{text}");
         assert!(text.contains("netsplit run redis --workload register --nemesis crash"), "{text}");
     }
     sample.case.plan.nemesis = "crash; rm -rf /".into();
-    for text in sample.everywhere() {
+    for text in sample.render_all_formats() {
         assert!(!text.contains("--nemesis crash;"), "a command contains untrusted text:\n{text}");
     }
 }
 
 /// The same run, during which a disk was lost.
-fn after_amnesia(mut sample: Sample) -> Sample {
+fn with_disk_loss(mut sample: SampleRun) -> SampleRun {
     let fault = Fault::Amnesia { hosts: vec!["n1".to_owned().into()] };
     sample.case.plan.nemesis = "amnesia".into();
     sample.case.plan.schedule = vec![Step { id: 1, at_ms: 50, lasts_ms: 20, mid_sync: false, fault }];
@@ -276,35 +277,46 @@ fn after_amnesia(mut sample: Sample) -> Sample {
 }
 
 #[test]
-fn beyond_its_promises_a_system_s_fault_is_told_before_its_own_story_and_no_bug_is_suspected() {
-    let forgotten = "a machine that has forgotten";
-    let undescribed = "This may be a bug";
-    let promised = invalid("http://a").terminal();
-    assert!(flat(&promised).contains(undescribed) && !flat(&promised).contains(forgotten), "{promised}");
-    for text in after_amnesia(invalid("http://a")).everywhere() {
-        assert!(flat(&text).contains(forgotten) && !flat(&text).contains(undescribed), "{text}");
-    }
-    let mut weakened = after_amnesia(invalid("http://a"));
-    weakened.case.system = &STALE_CACHE;
-    assert!(!flat(&weakened.terminal()).contains(forgotten), "the variant's own bug must take precedence");
-    let twice =
-        Fault::Weather { hosts: vec!["n1".to_owned().into()], mishap: MessageFault::Duplication, permille: 500 };
-    weakened.case.plan.nemesis = "duplication".into();
-    weakened.case.plan.schedule[0].fault = twice;
+fn blames_a_fault_outside_the_guarantees_instead_of_suspecting_a_bug() {
+    let disk_loss_text = "a machine that has forgotten";
+    let possible_bug_text = "This may be a bug";
+    let baseline_report = invalid_run("http://a").terminal();
     assert!(
-        !flat(&weakened.terminal()).contains("delivers a packet twice"),
+        collapse_whitespace(&baseline_report).contains(possible_bug_text)
+            && !collapse_whitespace(&baseline_report).contains(disk_loss_text),
+        "{baseline_report}"
+    );
+    for text in with_disk_loss(invalid_run("http://a")).render_all_formats() {
+        assert!(
+            collapse_whitespace(&text).contains(disk_loss_text)
+                && !collapse_whitespace(&text).contains(possible_bug_text),
+            "{text}"
+        );
+    }
+    let mut variant_run = with_disk_loss(invalid_run("http://a"));
+    variant_run.case.system = &STALE_CACHE;
+    assert!(
+        !collapse_whitespace(&variant_run.terminal()).contains(disk_loss_text),
+        "the variant's own bug must take precedence"
+    );
+    let duplication =
+        Fault::Weather { hosts: vec!["n1".to_owned().into()], mishap: MessageFault::Duplication, permille: 500 };
+    variant_run.case.plan.nemesis = "duplication".into();
+    variant_run.case.plan.schedule[0].fault = duplication;
+    assert!(
+        !collapse_whitespace(&variant_run.terminal()).contains("delivers a packet twice"),
         "a buggy variant has no guarantee that duplication could break"
     );
-    weakened.case.system = &REDIS_WAIT;
+    variant_run.case.system = &REDIS_WAIT;
     assert!(
-        flat(&weakened.terminal()).contains("delivers a packet twice"),
+        collapse_whitespace(&variant_run.terminal()).contains("delivers a packet twice"),
         "the run has no partition that could explain the violation"
     );
 }
 
 #[test]
-fn nodes_that_do_not_come_back_are_explained_by_faults_beyond_the_promises_alone() {
-    let mut sample = after_amnesia(valid());
+fn only_faults_outside_the_guarantees_explain_a_failed_recovery() {
+    let mut sample = with_disk_loss(valid_run());
     assert!(!sample.html().contains("a machine that has forgotten"), "a valid run needs no explanation");
     sample.results.overall = Overall::Liveness;
     assert!(sample.html().contains("a machine that has forgotten"));
@@ -313,17 +325,17 @@ fn nodes_that_do_not_come_back_are_explained_by_faults_beyond_the_promises_alone
 }
 
 #[test]
-fn says_how_often_it_happens_where_that_was_counted() {
-    let mut sample = invalid("http://a");
+fn reports_the_failure_frequency_if_it_was_measured() {
+    let mut sample = invalid_run("http://a");
     assert!(sample.html().contains("--seed 0..50"));
     sample.frequency = Some(Frequency { alike: 3, runs: 50 });
-    for text in sample.everywhere() {
+    for text in sample.render_all_formats() {
         assert!(text.contains("3 of 50 runs with different seeds"), "{text}");
     }
 }
 
 #[test]
-fn tells_the_survivors_of_a_set() {
+fn reports_the_kept_and_lost_elements_of_a_set() {
     let list = |urls: &[&str]| Value::list(urls.iter().map(|&url| Value::from(url)));
     let history = history(&[
         (100, 1, Kind::Invoke, "add", "a".into()),
@@ -335,23 +347,24 @@ fn tells_the_survivors_of_a_set() {
         (900, 2, Kind::Invoke, "read", Value::Nil),
         (950, 2, Kind::Ok, "read", list(&["b", "c"])),
     ]);
-    let case = Case::of(Plan { workload: "set".into(), ..plan() }, &Registry::builtin()).expect("the plan is valid");
-    let verdicts = crate::judge::checked(&case, &history, &Recording::default().contents.annotations.errors);
+    let case = Case::from_plan(Plan { workload: "set".into(), ..sample_plan() }, &Registry::builtin())
+        .expect("the plan is valid");
+    let verdicts = crate::judge::run_checkers(&case, &history, &Recording::default().contents.annotations.errors);
     let results = Results { verdicts, ..results(&history, Overall::Invalid, Verdict::VALID) };
-    let sample = Sample { case, ..Sample::of(history, results) };
-    let terminal = flat(&sample.terminal());
-    for said in ["2 kept", "1 lost", "1 unacknowledged but present", "1 indeterminate"] {
-        assert!(terminal.contains(said), "`{said}` is missing in:\n{terminal}");
+    let sample = SampleRun { case, ..SampleRun::new(history, results) };
+    let terminal = collapse_whitespace(&sample.terminal());
+    for expected in ["2 kept", "1 lost", "1 unacknowledged but present", "1 indeterminate"] {
+        assert!(terminal.contains(expected), "`{expected}` is missing in:\n{terminal}");
     }
-    for said in
+    for expected in
         ["Write #0 at n1 added link \"a\"", "780 ms later but did not include it", "must include \"a\"", "crash n1"]
     {
-        assert!(terminal.contains(said), "`{said}` is missing in:\n{terminal}");
+        assert!(terminal.contains(expected), "`{expected}` is missing in:\n{terminal}");
     }
 }
 
 #[test]
-fn tells_how_many_winners_were_announced_of_each_item() {
+fn reports_the_number_of_winners_per_auction_item() {
     let history = history(&[
         (100, 1, Kind::Invoke, "bid", Value::Int(10)),
         (120, 1, Kind::Ok, "bid", Value::Int(10)),
@@ -362,37 +375,37 @@ fn tells_how_many_winners_were_announced_of_each_item() {
     ]);
     let mut results = results(&history, Overall::Valid, Verdict::VALID);
     results.verdicts[0].checker = "auction".into();
-    let terminal = flat(&Sample::of(history, results).terminal());
-    for said in ["1 items sold", "1 sold more than once", "2 maximum winners per item"] {
-        assert!(terminal.contains(said), "`{said}` is missing in:\n{terminal}");
+    let terminal = collapse_whitespace(&SampleRun::new(history, results).terminal());
+    for expected in ["1 items sold", "1 sold more than once", "2 maximum winners per item"] {
+        assert!(terminal.contains(expected), "`{expected}` is missing in:\n{terminal}");
     }
 }
 
 #[test]
-fn tells_which_nodes_are_stuck_and_why_a_checker_is_undecided() {
-    let history = stale("x");
+fn reports_unrecovered_nodes_and_why_a_checker_is_inconclusive() {
+    let history = stale_read_history("x");
     let cause = Cause::Undecided("no read".into());
     let mut results = results(&history, Overall::Unknown, Verdict::Unknown(cause));
     results.stuck = vec![Stuck { node: "n2".into(), last_answer_ms: Some(1500), reason: "503".into() }];
-    for text in Sample::of(history, results).everywhere() {
+    for text in SampleRun::new(history, results).render_all_formats() {
         assert!(text.contains("could not decide: no read"), "{text}");
         assert!(text.contains("Node n2 failed to recover") && text.contains("1.500 s"), "{text}");
     }
 }
 
 #[test]
-fn shows_a_valid_run_without_contradictions() {
-    let sample = valid();
+fn a_valid_run_has_no_counterexample_section() {
+    let sample = valid_run();
     let page = sample.html();
     assert!(!page.contains("id=\"witness\"") && !page.contains("id=\"argument\""));
-    for said in [
+    for expected in [
         "Outcomes over time",
         "Latency over time",
         "Availability of each node over time",
         "Why the guarantee held",
         "effect",
     ] {
-        assert!(page.contains(said), "{said}");
+        assert!(page.contains(expected), "{expected}");
     }
     assert!(page.contains("no message or operation affected"));
     assert_eq!(page, sample.html());
@@ -400,8 +413,8 @@ fn shows_a_valid_run_without_contradictions() {
 
 #[test]
 fn the_glossary_has_the_eight_fallacies() {
-    let page = valid().html();
-    for belief in ["The network is reliable", "Latency is zero", "Bandwidth is infinite", "The network is secure"]
+    let page = valid_run().html();
+    for fallacy in ["The network is reliable", "Latency is zero", "Bandwidth is infinite", "The network is secure"]
         .into_iter()
         .chain([
             "Topology doesn't change",
@@ -410,7 +423,7 @@ fn the_glossary_has_the_eight_fallacies() {
             "The network is homogeneous",
         ])
     {
-        assert!(page.contains(belief), "{belief}");
+        assert!(page.contains(fallacy), "{fallacy}");
     }
     assert!(page.contains("--nemesis partition,crash"));
 }

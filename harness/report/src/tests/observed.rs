@@ -5,50 +5,58 @@ use std::path::Path;
 use netsplit_checker::{Operation, Outcome};
 
 use crate::capsule::Capsule;
-use crate::document::{Piece, pieces};
+use crate::document::{TextFragment, split_references};
 use crate::pipeline::Trial;
 use crate::plan::Config;
 use crate::plan::case::Case;
 use crate::registry::Registry;
-use crate::story::Story;
-use crate::{Report, headline, witness};
+use crate::story::ReportContext;
+use crate::{Report, counterexample, headline};
 
 /// Counterexamples up to this size must be described completely.
-const MAX_SMALL: usize = 6;
+const MAX_FULLY_DESCRIBED_OPERATIONS: usize = 6;
 
 /// Runs `case`, checks its Observed line, and returns the title and that line. Returns `None` if the run is valid.
-fn checked(case: Case) -> Option<(String, String)> {
-    let Trial { case, recording, results } = Trial::of(case).expect("the run needs no external program");
-    let story =
-        Story::of(&Report { case: &case, recording: &recording, results: &results, replay: "", frequency: None });
-    let (_, evidence) = story.witness()?;
-    let (title, observed) = (headline::heading(&story), headline::seen(&story));
+fn run_and_check(case: Case) -> Option<(String, String)> {
+    let Trial { case, recording, results } = Trial::run(case).expect("the run needs no external program");
+    let context = ReportContext::new(&Report {
+        case: &case,
+        recording: &recording,
+        results: &results,
+        replay: "",
+        frequency: None,
+    });
+    let (_, evidence) = context.counterexample()?;
+    let (title, observed) = (headline::heading(&context), headline::observed_line(&context));
     assert!(!title.ends_with("failed a check"), "{title}");
-    let mentioned = mentioned(&story, &observed);
-    if evidence.operations.len() <= MAX_SMALL {
+    let mentioned = mentioned_operations(&context, &observed);
+    if evidence.operations.len() <= MAX_FULLY_DESCRIBED_OPERATIONS {
         for index in &evidence.operations {
-            assert!(mentioned.iter().any(|it| it.index() == *index), "#{index} is missing: {observed}");
+            assert!(mentioned.iter().any(|operation| operation.index() == *index), "#{index} is missing: {observed}");
         }
     }
-    let listed = witness::operations(&story, evidence);
+    let counterexample_operations = counterexample::operations(&context, evidence);
     for index in mentioned.iter().map(Operation::index) {
-        assert!(listed.iter().any(|it| it.index() == index), "#{index} is not in the counterexample: {observed}");
+        assert!(
+            counterexample_operations.iter().any(|operation| operation.index() == index),
+            "#{index} is not in the counterexample: {observed}"
+        );
     }
     if !mentioned.is_empty() {
         check_values(&mentioned, &observed);
-        observed.split(". ").for_each(|sentence| check_sentence(&story, &mentioned, sentence));
+        observed.split(". ").for_each(|sentence| check_sentence(&context, &mentioned, sentence));
     }
     Some((title, observed))
 }
 
 /// Returns the operations that `text` mentions, and checks the node of each `#4 at n1`.
-fn mentioned<'a>(story: &Story<'a>, text: &str) -> Vec<Operation<'a>> {
-    let pieces = pieces(text);
+fn mentioned_operations<'a>(context: &ReportContext<'a>, text: &str) -> Vec<Operation<'a>> {
+    let pieces = split_references(text);
     let mut operations = Vec::new();
-    for (at, piece) in pieces.iter().enumerate() {
-        let Piece::Operation(index) = piece else { continue };
-        let operation = *story.operation(*index).unwrap_or_else(|| panic!("#{index} does not exist: {text}"));
-        if let Some(Piece::Text(rest)) = pieces.get(at + 1)
+    for (position, piece) in pieces.iter().enumerate() {
+        let TextFragment::Operation(index) = piece else { continue };
+        let operation = *context.operation(*index).unwrap_or_else(|| panic!("#{index} does not exist: {text}"));
+        if let Some(TextFragment::Text(rest)) = pieces.get(position + 1)
             && let Some(rest) = rest.strip_prefix(" at n")
         {
             let node = format!("n{}", rest.chars().take_while(char::is_ascii_digit).collect::<String>());
@@ -69,27 +77,28 @@ fn check_values(mentioned: &[Operation<'_>], text: &str) {
 }
 
 /// Checks the outcome and the start time that a sentence states for its first operation.
-fn check_sentence(story: &Story<'_>, mentioned: &[Operation<'_>], sentence: &str) {
-    let Some(subject) = self::mentioned(story, sentence).first().copied() else { return };
+fn check_sentence(context: &ReportContext<'_>, mentioned: &[Operation<'_>], sentence: &str) {
+    let Some(subject) = self::mentioned_operations(context, sentence).first().copied() else { return };
     if sentence.ends_with("and was acknowledged") {
         assert!(matches!(subject.outcome(), Outcome::Ok(result) if result.as_refused().is_none()), "{sentence}");
     }
     let Some((before, _)) = sentence.split_once(" later but") else { return };
     let [unit, amount] = before.rsplit(' ').take(2).collect::<Vec<_>>()[..] else { panic!("no time: {sentence}") };
     let amount: f64 = amount.parse().expect("the time is a number");
-    let (stated, precision) = if unit == "s" { (amount, 0.0501) } else { (amount / 1000.0, 0.001) };
+    let (stated_secs, tolerance_secs) = if unit == "s" { (amount, 0.0501) } else { (amount / 1000.0, 0.001) };
     let mut gaps = mentioned.iter().filter_map(|other| subject.invocation.time.checked_sub(other.completion?.time));
-    assert!(gaps.any(|gap| (gap.as_secs_f64() - stated).abs() < precision), "{sentence}");
+    assert!(gaps.any(|gap| (gap.as_secs_f64() - stated_secs).abs() < tolerance_secs), "{sentence}");
 }
 
-fn run(system: &str, workload: &str, nemesis: &str, seed: u64) -> (String, String) {
+fn check_seeded_run(system: &str, workload: &str, nemesis: &str, seed: u64) -> (String, String) {
     let config =
         Config { system: system.into(), workload: workload.into(), nemesis: nemesis.into(), ..Config::default() };
-    checked(Case::draw(seed, &config, &Registry::builtin()).expect("the config is valid")).expect("the run is invalid")
+    run_and_check(Case::generate(seed, &config, &Registry::builtin()).expect("the config is valid"))
+        .expect("the run is invalid")
 }
 
 #[test]
-fn every_gallery_run_is_described_completely_and_truthfully() {
+fn every_gallery_run_is_described_completely_and_accurately() {
     let entries = Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../../results/gallery"))
         .read_dir()
         .expect("the repository contains the gallery");
@@ -98,15 +107,16 @@ fn every_gallery_run_is_described_completely_and_truthfully() {
         let (_, case) = Capsule::read(&path, &Registry::builtin()).expect("the capsule is valid");
         case
     });
-    let described = cases.filter_map(checked).count();
-    assert!(described >= 30, "only {described} runs of the gallery are invalid");
+    let described_count = cases.filter_map(run_and_check).count();
+    assert!(described_count >= 30, "only {described_count} runs of the gallery are invalid");
 }
 
 #[test]
 fn reads_that_disagree_are_described_with_both_concurrent_writes() {
-    for (title, observed) in
-        [run("quorum-tied", "crowd", "swarm", 6820), run("tables-local-lock", "register", "power-loss,skew", 26)]
-    {
+    for (title, observed) in [
+        check_seeded_run("quorum-tied", "crowd", "swarm", 6820),
+        check_seeded_run("tables-local-lock", "register", "power-loss,skew", 26),
+    ] {
         assert!(title.starts_with("Inconsistent reads: "), "{title}");
         assert!(observed.starts_with("Two concurrent writes set link "), "{observed}");
         assert_eq!(observed.matches("Read #").count(), 2, "{observed}");
@@ -114,24 +124,24 @@ fn reads_that_disagree_are_described_with_both_concurrent_writes() {
 }
 
 #[test]
-fn a_double_claim_says_that_two_clients_won_the_same_alias() {
-    let (title, observed) = run("tables-local-lock", "claim", "none", 1706);
+fn a_double_claim_is_reported_as_two_clients_winning_one_alias() {
+    let (title, observed) = check_seeded_run("tables-local-lock", "claim", "none", 1706);
     assert_eq!(title, "Double claim: tables-local-lock gave the same alias to two clients");
     assert!(observed.starts_with("Two clients both won alias "), "{observed}");
 }
 
 #[test]
-fn a_missing_fence_says_that_there_were_two_leaders() {
+fn a_missing_fence_is_reported_as_two_leaders() {
     // This is the shrunk run of `netsplit run leader-no-fence --seed 833`.
     let path = Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/src/tests/two_leaders.json"));
     let (_, case) = Capsule::read(path, &Registry::builtin()).expect("the capsule is valid");
-    let (title, observed) = checked(case).expect("the run is invalid");
+    let (title, observed) = run_and_check(case).expect("the run is invalid");
     assert!(title.starts_with("Two leaders: leader-no-fence "), "{title}");
     assert!(observed.starts_with("Two leaders ran the job: "), "{observed}");
 }
 
 #[test]
 fn a_stale_read_under_timeline_consistency_is_a_final_read() {
-    let (_, observed) = run("redis-cache-deaf", "register", "mid-write,uneven-disks", 7677);
+    let (_, observed) = check_seeded_run("redis-cache-deaf", "register", "mid-write,uneven-disks", 7677);
     assert!(observed.ends_with("was a final read after the settle time"), "{observed}");
 }

@@ -1,24 +1,24 @@
 //! Tests of the summary at the top of a report.
 
-use netsplit_runtime::node::monitor::states::{NodeState, Says};
+use netsplit_runtime::node::monitor::states::{NodeState, StateChange};
 
 use super::*;
 use crate::pipeline::Trial;
 use crate::plan::Config;
 use crate::program_cause;
-use crate::story::Story;
-use netsplit_programs::cluster::ready_made::READY_MADE;
+use crate::story::ReportContext;
+use netsplit_programs::cluster::ready_made::BUILT_IN_CLUSTERS;
 
-fn line(sample: &Sample, label: &str) -> Option<String> {
-    sample.report().summary().into_iter().find(|(known, _)| *known == label).map(|(_, line)| line)
+fn summary_line(sample: &SampleRun, label: &str) -> Option<String> {
+    sample.report().summary().into_iter().find(|(line_label, _)| *line_label == label).map(|(_, line)| line)
 }
 
-/// Two writes, of which the second starts at `second_ms`, and a read at n1 that returns the older value.
-fn stale_read_after_two_writes(second_ms: u64) -> Sample {
+/// Two writes, of which the second starts at `second_write_ms`, and a read at n1 that returns the older value.
+fn stale_read_after_two_writes(second_write_ms: u64) -> SampleRun {
     let mut events = vec![
         (100, 1, Kind::Invoke, "write", Value::from("old")),
         (120, 1, Kind::Ok, "write", Value::from("old")),
-        (second_ms, 2, Kind::Invoke, "write", Value::from("new")),
+        (second_write_ms, 2, Kind::Invoke, "write", Value::from("new")),
         (140, 2, Kind::Ok, "write", Value::from("new")),
         (200, 3, Kind::Invoke, "read", Value::Nil),
         (220, 3, Kind::Ok, "read", Value::from("old")),
@@ -27,28 +27,28 @@ fn stale_read_after_two_writes(second_ms: u64) -> Sample {
     let history = history(&events);
     let operations =
         history.events.iter().filter(|event| event.kind == Kind::Invoke).map(|event| event.index).collect();
-    let evidence = Evidence { operations, culprit: Some(4), legal: vec!["\"new\"".into()], ..evidence("a") };
+    let evidence = Evidence { operations, culprit: Some(4), legal: vec!["\"new\"".into()], ..stale_read_evidence("a") };
     let results = results(&history, Overall::Invalid, Verdict::Invalid(vec![evidence]));
-    let mut sample = Sample::of(history, results);
-    let holds = |node: &str, value: &str| NodeState {
+    let mut sample = SampleRun::new(history, results);
+    let stored_state = |node: &str, value: &str| NodeState {
         at: Duration::from_millis(150),
         node: node.into(),
-        says: Says::Holds("a".into(), Some(value.into())),
+        says: StateChange::Holds("a".into(), Some(value.into())),
     };
-    sample.recording.states = vec![holds("n1", "old"), holds("n2", "new")];
+    sample.recording.states = vec![stored_state("n1", "old"), stored_state("n2", "new")];
     sample
 }
 
 #[test]
 fn no_value_is_called_the_newest_after_concurrent_writes() {
-    let cause = line(&stale_read_after_two_writes(130), "Cause").unwrap();
+    let cause = summary_line(&stale_read_after_two_writes(130), "Cause").unwrap();
     assert_eq!(cause, "At 0.200 s, when #4 started, the value of #2 was visible on n2 but not on n1.");
-    assert_eq!(line(&stale_read_after_two_writes(110), "Cause"), None);
+    assert_eq!(summary_line(&stale_read_after_two_writes(110), "Cause"), None);
 }
 
 #[test]
 fn log_lines_share_a_row_only_if_they_have_the_same_time() {
-    let mut sample = invalid("http://a");
+    let mut sample = invalid_run("http://a");
     let lines = [("0.110", "n1"), ("0.110", "n2"), ("0.140", "n3")];
     sample.recording.log = lines.map(|(time, node)| format!("    {time}s {node}  INFO follows n4\n")).concat();
     let text = sample.report().markdown();
@@ -64,7 +64,7 @@ fn a_causality_violation_has_a_plain_title_and_lists_its_operations() {
     let Verdict::Invalid(evidence) = &mut sample.results.verdicts[0].verdict else { panic!("the sample is invalid") };
     evidence[0].anomaly = "WriteCORead".into();
     assert!(sample.report().heading().starts_with("Causality violation: "));
-    let observed = line(&sample, "Observed").unwrap();
+    let observed = summary_line(&sample, "Observed").unwrap();
     assert!(observed.ends_with("#4 at n1 (process 3) was read \"a\" → \"old\"."), "{observed}");
 }
 
@@ -77,12 +77,12 @@ fn nodes_that_stop_at_the_same_time_are_named_together() {
         time_limit: Duration::from_secs(1),
         ..Config::default()
     };
-    let mut case = Case::draw(0, &config, &Registry::builtin()).unwrap();
+    let mut case = Case::generate(0, &config, &Registry::builtin()).unwrap();
     let fault =
         Fault::PowerLoss { hosts: case.nodes.iter().map(|node| node.clone().into()).collect(), torn_permille: 0 };
     let at_ms = case.length_ms - 200;
     case.plan.schedule = vec![Step { id: 1, at_ms, lasts_ms: 100, mid_sync: false, fault }];
-    let Trial { case, recording, results } = &Trial::of(case).unwrap();
+    let Trial { case, recording, results } = &Trial::run(case).unwrap();
     let lines = Report { case, recording, results, replay: "", frequency: None }.summary();
     let (_, text) = lines.iter().find(|(label, _)| *label == "Cause").unwrap();
     assert!(text.contains("n1, n2, n3, n4 and n5 went down. No other running node had the write."), "{text}");
@@ -91,12 +91,12 @@ fn nodes_that_stop_at_the_same_time_are_named_together() {
 #[test]
 fn the_cause_for_a_built_in_server_names_the_last_leader_and_a_timeout() {
     let mut sample = stale_read_after_two_writes(130);
-    let etcd = READY_MADE.iter().find(|server| server.name == "etcd").unwrap();
+    let etcd = BUILT_IN_CLUSTERS.iter().find(|server| server.name == "etcd").unwrap();
     sample.case.plan.cluster = Some(etcd.cluster());
     let lines =
         [("0.010", "n1", "a1 became leader"), ("0.050", "n2", "b2 became leader"), ("0.135", "n1", "timed out")];
     sample.recording.log = lines.map(|(time, node, text)| format!("    {time}s {node}  INFO {text}\n")).concat();
-    let cause = program_cause::sentence(&Story::of(&sample.report())).unwrap();
+    let cause = program_cause::cause_line(&ReportContext::new(&sample.report())).unwrap();
     assert!(cause.starts_with("n2 logged at 0.050 s that it had become the leader. "), "{cause}");
     assert!(cause.contains("n1 logged `timed out` at 0.135 s, while #2 was in progress."), "{cause}");
 }

@@ -1,23 +1,23 @@
 //! The report in a terminal.
 
-use super::invalid;
-use crate::Paper;
+use super::invalid_run;
+use crate::TerminalOptions;
 
 #[test]
-fn a_terminal_s_lines_keep_to_its_width_and_are_plain_unless_colours_are_wanted() {
-    let sample = invalid("http://a");
-    let long = |text: &str, width: usize| {
+fn terminal_output_fits_the_width_and_uses_color_only_if_enabled() {
+    let sample = invalid_run("http://a");
+    let find_overlong_line = |text: &str, width: usize| {
         text.lines()
             .filter(|line| !line.trim_start().starts_with("netsplit "))
             .find(|line| console::measure_text_width(line) > width)
             .map(str::to_owned)
     };
     for width in [40, 80, 120] {
-        let text = sample.report().terminal(Paper { width, is_coloured: false });
-        assert_eq!(long(&text, width), None);
+        let text = sample.report().terminal(TerminalOptions { width, is_coloured: false });
+        assert_eq!(find_overlong_line(&text, width), None);
         assert!(!text.contains('\u{1b}'));
     }
-    let coloured = sample.report().terminal(Paper { width: 80, is_coloured: true });
-    assert!(coloured.contains('\u{1b}'));
-    assert_eq!(console::strip_ansi_codes(&coloured), sample.terminal());
+    let colored_text = sample.report().terminal(TerminalOptions { width: 80, is_coloured: true });
+    assert!(colored_text.contains('\u{1b}'));
+    assert_eq!(console::strip_ansi_codes(&colored_text), sample.terminal());
 }

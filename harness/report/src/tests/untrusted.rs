@@ -9,7 +9,7 @@ fn without_scripts(page: &str) -> String {
 }
 
 /// Urls that would be markup, code or a command where they are not escaped.
-const HOSTILE: [&str; 6] = [
+const MALICIOUS_URLS: [&str; 6] = [
     "http://x/\"><script>alert(1)</script></svg></style>|`[a](b)",
     "javascript:alert(1)//\"'><img src=x onerror=alert(1)>",
     "http://x/' onmouseover='alert(1)",
@@ -19,34 +19,34 @@ const HOSTILE: [&str; 6] = [
 ];
 
 #[test]
-fn escapes_what_comes_from_the_history() {
-    for url in HOSTILE {
-        let sample = invalid(url);
+fn escapes_values_from_the_history() {
+    for url in MALICIOUS_URLS {
+        let sample = invalid_run(url);
         let page = sample.html();
-        let ours = without_scripts(&page);
+        let stripped_page = without_scripts(&page);
         for markup in ["<script", "<img", "<iframe"] {
-            assert!(!ours.contains(markup), "{markup} of {url:?} is in the page");
+            assert!(!stripped_page.contains(markup), "{markup} of {url:?} is in the page");
         }
-        assert!(attributes(&page, "onmouseover").is_empty() && attributes(&page, "onerror").is_empty());
-        let is_ours = |target: &&str| target.starts_with('#') || target.starts_with(crate::model::MODELS);
-        assert!(attributes(&page, "href").iter().all(is_ours), "{url:?} is followed");
+        assert!(attribute_values(&page, "onmouseover").is_empty() && attribute_values(&page, "onerror").is_empty());
+        let is_allowed_link = |target: &&str| target.starts_with('#') || target.starts_with(crate::model::MODELS_URL);
+        assert!(attribute_values(&page, "href").iter().all(is_allowed_link), "{url:?} is followed");
         for tag in ["svg", "title", "style", "a"] {
-            let (opened, closed) = (format!("<{tag}"), format!("</{tag}>"));
-            let opened = page.matches(&format!("{opened} ")).count() + page.matches(&format!("{opened}>")).count();
-            assert_eq!(opened, page.matches(&closed).count(), "{url:?} opens or closes a {tag}");
+            let (opening, closing) = (format!("<{tag}"), format!("</{tag}>"));
+            let opening = page.matches(&format!("{opening} ")).count() + page.matches(&format!("{opening}>")).count();
+            assert_eq!(opening, page.matches(&closing).count(), "{url:?} opens or closes a {tag}");
         }
         let text = sample.report().markdown();
         assert!(!text.contains("<script") && !text.contains("<img") && !text.contains("[a](b)"), "{url:?}");
         let terminal = sample.terminal();
         assert!(terminal.chars().all(|c| c == '\n' || !c.is_control()), "{url:?} reaches the terminal");
     }
-    assert!(invalid(HOSTILE[0]).html().contains("&lt;script&gt;"), "the url is not shown at all");
+    assert!(invalid_run(MALICIOUS_URLS[0]).html().contains("&lt;script&gt;"), "the url is not shown at all");
 }
 
 /// An untrusted run in which every figure is drawn.
-fn in_every_figure(url: &str) -> Sample {
-    let mut sample = invalid(url);
-    sample.recording.record = figures::one_lost_message();
+fn run_with_every_figure(url: &str) -> SampleRun {
+    let mut sample = invalid_run(url);
+    sample.recording.record = figures::log_with_one_lost_message();
     sample.recording.record.hosts = vec![url.into(), "n1".into()];
     for event in &mut sample.recording.history.events {
         event.node = Some(url.into());
@@ -59,38 +59,40 @@ fn in_every_figure(url: &str) -> Sample {
     sample.case.plan.finale_nodes = vec![url.into()];
     sample.case.plan.quiet_ms = 0;
     sample.results.effects[0].fault = format!("crash {url}");
-    sample.results.stats = Stats::of(&sample.recording.history, &[]).unwrap();
+    sample.results.stats = Stats::from_history(&sample.recording.history, &[]).unwrap();
     sample
 }
 
 #[test]
-fn escapes_it_in_every_figure() {
-    for url in HOSTILE {
-        let page = in_every_figure(url).html();
+fn escapes_untrusted_text_in_every_figure() {
+    for url in MALICIOUS_URLS {
+        let page = run_with_every_figure(url).html();
         for figure in ["Timeline", "Space-time", "Outcomes", "Latency", "Availability", "Clock skew", "Final reads"] {
             assert!(page.contains(&format!(">{figure}")), "no {figure} of {url:?}");
         }
-        let ours = without_scripts(&page);
+        let stripped_page = without_scripts(&page);
         for markup in ["<script", "<img", "<iframe"] {
-            assert!(!ours.contains(markup), "{markup} of {url:?} is in the page");
+            assert!(!stripped_page.contains(markup), "{markup} of {url:?} is in the page");
         }
-        assert!(attributes(&page, "onmouseover").is_empty() && attributes(&page, "onerror").is_empty());
+        assert!(attribute_values(&page, "onmouseover").is_empty() && attribute_values(&page, "onerror").is_empty());
     }
 }
 
 #[test]
-fn loads_nothing_and_runs_only_its_own_scripts() {
-    let page = invalid("x").html();
-    assert!(page.contains("default-src 'none'") && page.contains(&crate::layout::policy(SCRIPTS, false)));
-    for loading in ["<link", " src=", "@import", "url(", "fetch(", "XMLHttp", "import("] {
-        assert!(!page.contains(loading), "{loading} in the page");
+fn loads_no_external_resources_and_runs_only_built_in_scripts() {
+    let page = invalid_run("x").html();
+    assert!(
+        page.contains("default-src 'none'") && page.contains(&crate::layout::content_security_policy(SCRIPTS, false))
+    );
+    for load_pattern in ["<link", " src=", "@import", "url(", "fetch(", "XMLHttp", "import("] {
+        assert!(!page.contains(load_pattern), "{load_pattern} in the page");
     }
     assert_eq!(page.matches("<script").count(), SCRIPTS.len());
     assert!(!without_scripts(&page).contains("<script"), "the page has a script that the policy does not allow");
 }
 
 #[test]
-fn stays_below_half_a_megabyte_and_says_what_it_leaves_out() {
+fn stays_below_half_a_megabyte_and_reports_omissions() {
     let url = "&".repeat(5000);
     let mut events = Vec::new();
     for n in 0..20_000_u64 {
@@ -98,16 +100,16 @@ fn stays_below_half_a_megabyte_and_says_what_it_leaves_out() {
         events.push((n + 1, n % 500, Kind::Ok, "write", Value::from(url.as_str())));
     }
     let history = history(&events);
-    let every = Evidence {
+    let large_evidence = Evidence {
         operations: (0..40_000).collect(),
         steps: vec![url.clone(); 500],
         legal: vec![url.clone(); 500],
-        ..evidence(&url)
+        ..stale_read_evidence(&url)
     };
-    let mut results = results(&history, Overall::Invalid, Verdict::Invalid(vec![every; 200]));
+    let mut results = results(&history, Overall::Invalid, Verdict::Invalid(vec![large_evidence; 200]));
     let effect = Effect { fault: "cut ".repeat(500), ..results.effects[0].clone() };
     results.effects = vec![effect; 10_000];
-    let page = Sample::of(history, results).html();
+    let page = SampleRun::new(history, results).html();
     assert!(page.len() <= 500_000, "{} bytes", page.len());
     assert!(
         page.contains("Another 195 are in results.json") && page.contains("Not shown") && page.contains("Rows omitted")
@@ -116,16 +118,16 @@ fn stays_below_half_a_megabyte_and_says_what_it_leaves_out() {
 
 #[test]
 fn every_link_stays_on_the_page_and_has_a_target() {
-    for page in [invalid("http://a").html(), valid().html()] {
-        let models = |target: &&str| target.starts_with(crate::model::MODELS);
-        for target in attributes(&page, "href").into_iter().filter(|target| !models(target)) {
+    for page in [invalid_run("http://a").html(), valid_run().html()] {
+        let is_model_link = |target: &&str| target.starts_with(crate::model::MODELS_URL);
+        for target in attribute_values(&page, "href").into_iter().filter(|target| !is_model_link(target)) {
             let id = target.strip_prefix('#').expect("a link that leaves the page");
             assert_eq!(page.matches(&format!(" id=\"{id}\"")).count(), 1, "{target} must have exactly one target");
         }
-        let mut ids = attributes(&page, "id");
-        let all = ids.len();
+        let mut ids = attribute_values(&page, "id");
+        let id_count = ids.len();
         ids.sort_unstable();
         ids.dedup();
-        assert_eq!(ids.len(), all, "duplicate id");
+        assert_eq!(ids.len(), id_count, "duplicate id");
     }
 }

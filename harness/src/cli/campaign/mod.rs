@@ -1,13 +1,13 @@
 //! `netsplit campaign`: many runs of everything, on all cores, and what they found.
 
-pub(super) mod kept;
 pub(super) mod outputs;
 mod progress;
+pub(super) mod regression_tests;
 
 use std::path::PathBuf;
 
-use super::config::registry_of;
-use super::{Failure, cores, interrupt, say};
+use super::config::resolve_registry;
+use super::{CliError, cpu_count, interrupt, print_info};
 use crate::registry::Registry;
 use crate::report::count;
 use crate::unknown::line_of_string;
@@ -17,7 +17,7 @@ use netsplit_campaign::file::CampaignOptions;
 use netsplit_campaign::folder;
 use netsplit_campaign::jobs::Jobs;
 use netsplit_campaign::run::{Campaign, Event};
-use netsplit_campaign::shard::{Shard, matrix_job};
+use netsplit_campaign::shard::{Shard, gitlab_matrix_job};
 use netsplit_campaign::spec::Spec;
 use progress::Progress;
 
@@ -100,108 +100,112 @@ pub(super) struct Arguments {
     renew: bool,
 }
 
-pub(super) fn campaign(arguments: &Arguments, registry: &Registry) -> Result<u8, Failure> {
+pub(super) fn campaign(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
     let options = campaign_options(arguments, registry)?;
-    let at_a_time = arguments.jobs.map_or_else(cores, usize::from);
-    let regressions = kept::folder(options.regressions.as_deref())?;
-    let accepted = kept::accepted(options.accepted.as_deref())?;
+    let parallelism = arguments.jobs.map_or_else(cpu_count, usize::from);
+    let regressions = regression_tests::resolve_dir(options.regressions.as_deref())?;
+    let known_issues = regression_tests::read_known_issues(options.accepted.as_deref())?;
     if arguments.renew {
-        return kept::renew(regressions.as_deref(), registry, at_a_time);
+        return regression_tests::renew(regressions.as_deref(), registry, parallelism);
     }
-    let registry =
-        &super::config::with_timeouts(registry_of(options.cluster.as_deref(), only(&options.systems), registry)?);
-    let (spec, left_out) = Spec::of(options, shard(arguments.shard)?, registry)?;
+    let registry = &super::config::with_observed_timeouts(resolve_registry(
+        options.cluster.as_deref(),
+        single_system(&options.systems),
+        registry,
+    )?);
+    let (spec, skipped_scenarios) = Spec::from_options(options, resolve_shard(arguments.shard)?, registry)?;
     super::run::require_server(registry)?;
     // The commands that it prints run them.
-    registry.cluster().inspect(|cluster| cluster.remember());
-    let folder = arguments.out.clone().unwrap_or_else(|| folder::usual(&spec));
-    let campaign = Campaign { spec, folder, regressions, accepted, resume: arguments.resume };
-    let since = arguments.telling.since()?;
-    interrupt::listen("stopping and saving partial results");
-    let jobs = Jobs { at_a_time, stop: &interrupt::came, progress: &|_, _| () };
+    registry.cluster().inspect(|cluster| cluster.allow_persistently());
+    let dir = arguments.out.clone().unwrap_or_else(|| folder::default_dir(&spec));
+    let campaign = Campaign { spec, folder: dir, regressions, accepted: known_issues, resume: arguments.resume };
+    let since = arguments.telling.resolve_baseline()?;
+    interrupt::install_handlers("stopping and saving partial results");
+    let jobs = Jobs { at_a_time: parallelism, stop: &interrupt::stop_requested, progress: &|_, _| () };
     let mut progress = None;
     let outcome =
-        campaign.run_since(since.as_ref().map(|since| since.place.as_path()), &jobs, &mut |event| match event {
+        campaign.run_since(since.as_ref().map(|since| since.dir.as_path()), &jobs, &mut |event| match event {
             Event::Begins(done) => {
-                announce(&campaign, &left_out);
-                outputs::say_event(event);
+                print_header(&campaign, &skipped_scenarios);
+                outputs::print_event(event);
                 progress = Some(Progress::new(&campaign.spec, done));
             }
-            Event::Ran(record) => progress.iter_mut().for_each(|progress| progress.count(record)),
+            Event::Ran(record) => progress.iter_mut().for_each(|progress| progress.record_run(record)),
             Event::Shrinks(_) => {
                 progress = None;
-                outputs::say_event(event);
+                outputs::print_event(event);
             }
-            other => outputs::say_event(other),
+            other => outputs::print_event(other),
         });
     drop(progress);
     if let Err(CampaignError::Stopped(_)) = &outcome {
-        outputs::show_known(&campaign.folder)?;
+        outputs::publish_partial_summary(&campaign.folder)?;
     }
     let outcome = outcome?;
-    outputs::tell(&outcome, &campaign.folder, &arguments.telling)
+    outputs::report_outcome(&outcome, &campaign.folder, &arguments.telling)
 }
 
 /// The largest campaign that is read, in bytes.
-const LARGEST_CAMPAIGN_BYTES: u64 = 64 << 10;
+const MAX_CAMPAIGN_FILE_BYTES: u64 = 64 << 10;
 
 /// What the flags say, and where they say nothing, the file.
-fn campaign_options(arguments: &Arguments, registry: &Registry) -> Result<CampaignOptions, Failure> {
+fn campaign_options(arguments: &Arguments, registry: &Registry) -> Result<CampaignOptions, CliError> {
     let flags = arguments.options.clone();
     let Some(path) = &arguments.file else { return Ok(flags) };
-    let named = |error: &dyn std::fmt::Display| Failure::wrong_use(format!("{}: {error}", path.display()));
-    let text = untrusted::text(path, LARGEST_CAMPAIGN_BYTES).map_err(|error| named(&error))?;
-    let mut file = CampaignOptions::read(&text).map_err(|error| named(&error))?;
+    let file_error = |error: &dyn std::fmt::Display| CliError::usage(format!("{}: {error}", path.display()));
+    let text = untrusted::read_text(path, MAX_CAMPAIGN_FILE_BYTES).map_err(|error| file_error(&error))?;
+    let mut file = CampaignOptions::parse(&text).map_err(|error| file_error(&error))?;
     let stem = path.file_stem().map(|stem| stem.to_string_lossy().into_owned());
     file.name = file.name.or(stem);
     let options = flags.or(file);
-    check_names(&options, &text, registry).map_err(|error| named(&error))?;
+    check_names(&options, &text, registry).map_err(|error| file_error(&error))?;
     Ok(options)
 }
 
 /// Reports an unknown nemesis, system or workload with its line in the campaign file `text`.
 fn check_names(options: &CampaignOptions, text: &str, registry: &Registry) -> Result<(), String> {
-    let is_server = |name: &String| registry.ready_made().iter().any(|server| server.name == name);
+    let is_server = |name: &String| registry.builtin_servers().iter().any(|server| server.name == name);
     let mut lookups: Vec<_> = options.nemeses.iter().map(|name| (name, registry.nemeses_named(name).err())).collect();
     // A real program has its own system and workloads, which are not in this registry.
     if options.cluster.is_none() && !options.systems.iter().any(is_server) {
         lookups.extend(options.systems.iter().map(|name| (name, registry.system(name).err())));
         lookups.extend(options.workloads.iter().map(|name| (name, registry.workload(name).err())));
     }
-    let unknown = lookups.into_iter().find_map(|(name, error)| Some((error?, line_of_string(text, name)?)));
-    unknown.map_or(Ok(()), |(error, line)| Err(format!("line {line}: {error}")))
+    let first_error = lookups.into_iter().find_map(|(name, error)| Some((error?, line_of_string(text, name)?)));
+    first_error.map_or(Ok(()), |(error, line)| Err(format!("line {line}: {error}")))
 }
 
 /// The system, if one is named alone: one of well-known programs has a campaign of its own.
-fn only(systems: &[String]) -> Option<&str> {
+fn single_system(systems: &[String]) -> Option<&str> {
     if let [system] = systems { Some(system) } else { None }
 }
 
-fn shard(flag: Option<Shard>) -> Result<Shard, Failure> {
+fn resolve_shard(flag: Option<Shard>) -> Result<Shard, CliError> {
     if let Some(shard) = flag {
         return Ok(shard);
     }
-    let read = |name: &str| std::env::var(name).ok();
-    let found = Shard::from_environment(read).map_err(Failure::wrong_use)?;
-    if let (None, Some(job)) = (found, matrix_job(read)) {
-        say(&format!(
+    let read_env = |name: &str| std::env::var(name).ok();
+    let env_shard = Shard::from_environment(read_env).map_err(CliError::usage)?;
+    if let (None, Some(job)) = (env_shard, gitlab_matrix_job(read_env)) {
+        print_info(&format!(
             "shard    none: `{job}` is a GitLab matrix job, so it runs the whole campaign; \
              to shard it, set NETSPLIT_SHARD=$CI_NODE_INDEX/$CI_NODE_TOTAL"
         ));
     }
-    Ok(found.map_or_else(Shard::default, |(shard, variable)| {
-        say(&format!("shard    {shard}, from {variable}"));
+    Ok(env_shard.map_or_else(Shard::default, |(shard, variable)| {
+        print_info(&format!("shard    {shard}, from {variable}"));
         shard
     }))
 }
 
-fn announce(campaign: &Campaign, left_out: &[String]) {
+fn print_header(campaign: &Campaign, skipped_scenarios: &[String]) {
     let Campaign { spec, folder, .. } = campaign;
-    let runs = spec.own_total().map_or_else(|| "as many runs as the budget allows".to_owned(), |own| count(own, "run"));
-    let cells = count(spec.cells.len(), "scenario");
-    say(&format!("campaign {}: {cells}, seeds {}, {runs}", spec.name, spec.seeds_in_words()));
-    for one in left_out {
-        say(&format!("skipped  {one}"));
+    let runs =
+        spec.shard_runs().map_or_else(|| "as many runs as the budget allows".to_owned(), |total| count(total, "run"));
+    let scenarios = count(spec.cells.len(), "scenario");
+    print_info(&format!("campaign {}: {scenarios}, seeds {}, {runs}", spec.name, spec.format_seeds()));
+    for scenario in skipped_scenarios {
+        print_info(&format!("skipped  {scenario}"));
     }
-    say(&format!("output   {}", folder.display()));
+    print_info(&format!("output   {}", folder.display()));
 }

@@ -6,13 +6,13 @@ use std::path::{Path, PathBuf};
 
 use tempfile::TempDir;
 
-use crate::again::Caller;
-use crate::cli::output::{self, say, say_finding};
-use crate::cli::{Failure, unwritten};
+use crate::cli::output::{self, print_important, print_info};
+use crate::cli::{CliError, write_error};
 use crate::report::count;
+use crate::rerun_command::Launcher;
 use netsplit_campaign::github::Artifact;
 use netsplit_campaign::outcome::Outcome;
-use netsplit_campaign::regressions::Kept;
+use netsplit_campaign::regressions::RegressionStatus;
 use netsplit_campaign::run::Event;
 use netsplit_campaign::{github, summary};
 
@@ -37,154 +37,171 @@ pub(in crate::cli) struct Outputs {
 }
 
 /// The campaign that another is compared with.
-pub(in crate::cli) struct Earlier {
-    pub(in crate::cli) place: PathBuf,
+pub(in crate::cli) struct Baseline {
+    pub(in crate::cli) dir: PathBuf,
     /// Removed when it is not needed any more.
-    _fetched: Option<TempDir>,
+    _download_dir: Option<TempDir>,
 }
 
 impl Outputs {
     /// The campaign that `--since` names, here by now.
-    pub(in crate::cli) fn since(&self) -> Result<Option<Earlier>, Failure> {
-        let Some(named) = &self.since else { return Ok(None) };
-        let address = named.to_str().filter(|named| named.starts_with("http://") || named.starts_with("https://"));
-        let Some(address) = address else { return Ok(Some(Earlier { place: named.clone(), _fetched: None })) };
-        let refused = |why: &dyn std::fmt::Display| {
-            Failure::wrong_use(format!(
-                "--since {}: {why}; download the results and pass their directory instead",
-                address.escape_debug()
+    pub(in crate::cli) fn resolve_baseline(&self) -> Result<Option<Baseline>, CliError> {
+        let Some(location) = &self.since else { return Ok(None) };
+        let url =
+            location.to_str().filter(|location| location.starts_with("http://") || location.starts_with("https://"));
+        let Some(url) = url else { return Ok(Some(Baseline { dir: location.clone(), _download_dir: None })) };
+        let usage_error = |reason: &dyn std::fmt::Display| {
+            CliError::usage(format!(
+                "--since {}: {reason}; download the results and pass their directory instead",
+                url.escape_debug()
             ))
         };
-        let artifact = Artifact::at(address).ok_or_else(|| refused(&"not a GitHub Actions artifact URL"))?;
-        let folder = tempfile::tempdir().map_err(Failure::harness)?;
-        artifact.fetch(folder.path()).map_err(|error| refused(&error))?;
-        Ok(Some(Earlier { place: folder.path().to_owned(), _fetched: Some(folder) }))
+        let artifact = Artifact::from_url(url).ok_or_else(|| usage_error(&"not a GitHub Actions artifact URL"))?;
+        let temp_dir = tempfile::tempdir().map_err(CliError::internal)?;
+        artifact.fetch(temp_dir.path()).map_err(|error| usage_error(&error))?;
+        Ok(Some(Baseline { dir: temp_dir.path().to_owned(), _download_dir: Some(temp_dir) }))
     }
 }
 
 /// Says what happens beside the runs.
-pub(in crate::cli) fn say_event(event: Event<'_>) {
+pub(in crate::cli) fn print_event(event: Event<'_>) {
     match event {
         Event::Begins(0) | Event::Ran(_) => {}
-        Event::Begins(done) => say(&format!("resumed  {} already completed", count(done, "run"))),
-        Event::Replays(folder, capsules) => {
-            say(&format!("replay   {} in {}", count(capsules, "regression test"), folder.display()));
+        Event::Begins(done) => print_info(&format!("resumed  {} already completed", count(done, "run"))),
+        Event::Replays(dir, capsules) => {
+            print_info(&format!("replay   {} in {}", count(capsules, "regression test"), dir.display()));
         }
-        Event::Replayed(file, one) => {
-            let line = format!("{:<8} {}: {}", one.kept.word(), file.display(), one.why);
-            match one.kept {
-                Kept::Same => {}
-                Kept::Differs => say(&line),
-                Kept::Unreached | Kept::Broken | Kept::Stale | Kept::Skipped => say_finding(&line),
+        Event::Replayed(file, replay) => {
+            let line = format!("{:<8} {}: {}", replay.kept.label(), file.display(), replay.why);
+            match replay.kept {
+                RegressionStatus::Same => {}
+                RegressionStatus::Differs => print_info(&line),
+                RegressionStatus::Unreached
+                | RegressionStatus::Broken
+                | RegressionStatus::Stale
+                | RegressionStatus::Skipped => print_important(&line),
             }
         }
-        Event::LeftOut(folder, why) => say_finding(&format!("skipped  {}: {why}", folder.display())),
-        Event::TriesAgain(finding) => say(&format!("recheck  {} (from an earlier campaign)", finding.title())),
-        Event::Shrinks(findings) => say(&format!("shrink   {}", count(findings, "finding"))),
+        Event::LeftOut(dir, reason) => print_important(&format!("skipped  {}: {reason}", dir.display())),
+        Event::TriesAgain(finding) => print_info(&format!("recheck  {} (from an earlier campaign)", finding.title())),
+        Event::Shrinks(findings) => print_info(&format!("shrink   {}", count(findings, "finding"))),
     }
 }
 
 /// Says what it came to, in every place where somebody looks; its exit code.
-pub(in crate::cli) fn tell(outcome: &Outcome, folder: &Path, telling: &Outputs) -> Result<u8, Failure> {
-    output::tell("campaign", outcome);
-    say("");
-    let changes = summary::changes(outcome);
+pub(in crate::cli) fn report_outcome(outcome: &Outcome, dir: &Path, outputs: &Outputs) -> Result<u8, CliError> {
+    output::emit_json("campaign", outcome);
+    print_info("");
+    let changes = summary::change_lines(outcome);
     if !changes.is_empty() {
         for line in &changes {
-            say_finding(line);
+            print_important(line);
         }
-        say("");
+        print_info("");
     }
-    say(summary::systems(outcome).plain().trim_end());
-    say("");
-    for line in summary::lines(outcome) {
-        say(&line);
+    print_info(summary::systems_table(outcome).to_plain_text().trim_end());
+    print_info("");
+    for line in summary::summary_lines(outcome) {
+        print_info(&line);
     }
-    for line in summary::accepted(outcome) {
-        say(&format!("known    {line}"));
+    for line in summary::known_issue_lines(outcome) {
+        print_info(&format!("known    {line}"));
     }
     for finding in outcome.new_findings() {
-        say_finding(&format!("finding  {}: {}", finding.title(), summary::frequency(finding)));
+        print_important(&format!("finding  {}: {}", finding.title(), summary::frequency(finding)));
         let evidence =
             finding.shrunk.as_ref().map(|shrunk| shrunk.summary.as_str()).filter(|summary| !summary.is_empty());
         if let Some(summary) = evidence {
-            say_finding(&format!("         {summary}"));
+            print_important(&format!("         {summary}"));
         }
-        for files in finding.folder.iter().map(|name| folder.join(name)) {
-            say_finding(&format!("         {}", Caller::here().replay(&files.join("capsule.json"))));
-            if let Some(bisect) = summary::bisect(finding, &files, outcome) {
-                say_finding(&format!("         {bisect}"));
+        for finding_dir in finding.folder.iter().map(|name| dir.join(name)) {
+            print_important(&format!(
+                "         {}",
+                Launcher::current().replay_command(&finding_dir.join("capsule.json"))
+            ));
+            if let Some(bisect) = summary::bisect_command(finding, &finding_dir, outcome) {
+                print_important(&format!("         {bisect}"));
             }
         }
     }
-    for one in &outcome.unfinished {
-        say_finding(&format!("{:<8} {}: {}: {}", one.kind, one.first.cell, count(one.runs, "run"), one.why));
-        say_finding(&format!("         {}", one.command));
+    for unfinished_group in &outcome.unfinished {
+        print_important(&format!(
+            "{:<8} {}: {}: {}",
+            unfinished_group.kind,
+            unfinished_group.first.cell,
+            count(unfinished_group.runs, "run"),
+            unfinished_group.why
+        ));
+        print_important(&format!("         {}", unfinished_group.command));
     }
-    say(&format!("summary  {}", folder.join("summary.md").display()));
-    let say_verdict = if outcome.exit_code == 0 { say } else { say_finding };
-    say_verdict(&format!("verdict  {}", outcome.describe()));
+    print_info(&format!("summary  {}", dir.join("summary.md").display()));
+    let print_verdict = if outcome.exit_code == 0 { print_info } else { print_important };
+    print_verdict(&format!("verdict  {}", outcome.describe()));
     for reason in &outcome.reasons {
-        say_verdict(&format!("         {reason}"));
+        print_verdict(&format!("         {reason}"));
     }
     for warning in outcome.warnings() {
-        say_finding(&format!("warning  {warning}"));
+        print_important(&format!("warning  {warning}"));
     }
-    append_to_page(&summary::markdown(outcome))?;
+    append_to_job_summary(&summary::markdown(outcome))?;
     if std::env::var_os("GITHUB_ACTIONS").is_some() {
         for line in github::annotations(outcome) {
             output::print_workflow_command(&line);
         }
     }
-    if telling.issues {
-        issues(outcome, telling)?;
+    if outputs.issues {
+        sync_issues(outcome, outputs)?;
     }
     Ok(outcome.exit_code)
 }
 
-fn issues(outcome: &Outcome, telling: &Outputs) -> Result<(), Failure> {
+fn sync_issues(outcome: &Outcome, outputs: &Outputs) -> Result<(), CliError> {
     let commit = outcome.commit.as_ref().map(|commit| format!(" at commit {commit}")).unwrap_or_default();
-    let why = format!(
+    let close_comment = format!(
         "Closed by netsplit. The failure no longer reproduces{commit}, either in the recorded run or in variations of it."
     );
-    for gone in outcome.since.iter().flat_map(|since| &since.gone) {
-        if telling.dry_run {
-            say_finding(&format!("\nissue    would close: netsplit: {}", gone.finding));
-        } else if github::close(&gone.finding, &why).map_err(|error| not_told(&error))? {
-            say(&format!("issue    closed: netsplit: {}", gone.finding));
+    for fixed_finding in outcome.since.iter().flat_map(|since| &since.gone) {
+        if outputs.dry_run {
+            print_important(&format!("\nissue    would close: netsplit: {}", fixed_finding.finding));
+        } else if github::close(&fixed_finding.finding, &close_comment).map_err(|error| issue_update_error(&error))? {
+            print_info(&format!("issue    closed: netsplit: {}", fixed_finding.finding));
         }
     }
-    for issue in github::issues(outcome, telling.most_issues) {
-        if telling.dry_run {
-            say_finding(&format!("\nissue    {}\n\n{}", issue.title, issue.body));
+    for issue in github::issues(outcome, outputs.most_issues) {
+        if outputs.dry_run {
+            print_important(&format!("\nissue    {}\n\n{}", issue.title, issue.body));
             continue;
         }
-        let filed = issue.file().map_err(|error| not_told(&error))?;
-        say(&format!("issue    {} {}", if filed { "opened:" } else { "already open:" }, issue.title));
+        let was_opened = issue.file().map_err(|error| issue_update_error(&error))?;
+        print_info(&format!("issue    {} {}", if was_opened { "opened:" } else { "already open:" }, issue.title));
     }
-    let more = outcome.findings.len().saturating_sub(telling.most_issues);
-    if more > 0 {
-        say(&format!("issue    skipped {} because --max-issues is {}", count(more, "finding"), telling.most_issues));
+    let skipped_count = outcome.findings.len().saturating_sub(outputs.most_issues);
+    if skipped_count > 0 {
+        print_info(&format!(
+            "issue    skipped {} because --max-issues is {}",
+            count(skipped_count, "finding"),
+            outputs.most_issues
+        ));
     }
     Ok(())
 }
 
-fn not_told(error: &std::io::Error) -> Failure {
-    Failure::harness(format!("cannot update GitHub issues: {error}; use --dry-run to print them instead"))
+fn issue_update_error(error: &std::io::Error) -> CliError {
+    CliError::internal(format!("cannot update GitHub issues: {error}; use --dry-run to print them instead"))
 }
 
 /// Shows what a campaign that was stopped has left in its folder where a CI shows what one came to.
-pub(super) fn show_known(folder: &Path) -> Result<(), Failure> {
-    fs::read_to_string(folder.join("summary.md")).map_or(Ok(()), |known| append_to_page(&known))
+pub(super) fn publish_partial_summary(dir: &Path) -> Result<(), CliError> {
+    fs::read_to_string(dir.join("summary.md")).map_or(Ok(()), |markdown| append_to_job_summary(&markdown))
 }
 
 /// Adds a text to the page of a GitHub job, if this is one.
-fn append_to_page(text: &str) -> Result<(), Failure> {
-    std::env::var_os("GITHUB_STEP_SUMMARY").map_or(Ok(()), |page| append(Path::new(&page), text))
+fn append_to_job_summary(text: &str) -> Result<(), CliError> {
+    std::env::var_os("GITHUB_STEP_SUMMARY").map_or(Ok(()), |summary_path| append(Path::new(&summary_path), text))
 }
 
 /// Adds a text to the end of a file.
-fn append(path: &Path, text: &str) -> Result<(), Failure> {
-    let opened = fs::OpenOptions::new().append(true).create(true).open(path);
-    opened.and_then(|mut file| file.write_all(text.as_bytes())).map_err(|error| unwritten(path, &error))
+fn append(path: &Path, text: &str) -> Result<(), CliError> {
+    let open_result = fs::OpenOptions::new().append(true).create(true).open(path);
+    open_result.and_then(|mut file| file.write_all(text.as_bytes())).map_err(|error| write_error(path, &error))
 }

@@ -5,90 +5,99 @@ use std::time::{Duration, Instant};
 
 use indicatif::{ProgressBar, ProgressStyle};
 
-use super::super::say;
+use super::super::print_info;
 use crate::report::count;
-use netsplit_campaign::record::{Ended, RunRecord};
+use netsplit_campaign::record::{RunOutcome, RunRecord};
 use netsplit_campaign::spec::Spec;
 
 /// Where there is no terminal, a line says how far it is so often.
-const TELL_EVERY: Duration = Duration::from_mins(1);
+const STATUS_INTERVAL: Duration = Duration::from_mins(1);
 
 /// What is known while runs come in.
 pub(super) struct Progress {
     bar: ProgressBar,
     total: Option<u64>,
     budget: Option<Duration>,
-    began: Instant,
+    started_at: Instant,
     last_line_at: Instant,
-    before: u64,
-    done: u64,
-    seen: BTreeSet<String>,
+    resumed_runs: u64,
+    completed_runs: u64,
+    seen_findings: BTreeSet<String>,
 }
 
 impl Progress {
     /// Of a campaign of which some runs are done already.
-    pub(super) fn new(spec: &Spec, done: u64) -> Progress {
+    pub(super) fn new(spec: &Spec, completed_runs: u64) -> Progress {
         let budget = spec.budget_seconds.map(Duration::from_secs);
         // Of a campaign without an end the time goes by, and not the runs.
-        let length = spec.own_total().or(spec.budget_seconds).unwrap_or(0);
+        let length = spec.shard_runs().or(spec.budget_seconds).unwrap_or(0);
         let style = ProgressStyle::with_template("{bar:30} {msg}").expect("the template is well formed");
         let bar = ProgressBar::new(length).with_style(style);
-        let (began, last_line_at) = (now(), now());
+        let (started_at, last_line_at) = (now(), now());
         Progress {
             bar,
-            total: spec.own_total(),
+            total: spec.shard_runs(),
             budget,
-            began,
+            started_at,
             last_line_at,
-            before: done,
-            done,
-            seen: BTreeSet::new(),
+            resumed_runs: completed_runs,
+            completed_runs,
+            seen_findings: BTreeSet::new(),
         }
     }
 
     /// Takes a run in.
-    pub(super) fn count(&mut self, record: &RunRecord) {
-        self.done += 1;
-        self.first_sight(record);
-        let line = self.line(self.began.elapsed());
-        self.bar.set_position(if self.total.is_some() { self.done } else { self.began.elapsed().as_secs() });
+    pub(super) fn record_run(&mut self, record: &RunRecord) {
+        self.completed_runs += 1;
+        self.print_new_findings(record);
+        let line = self.status_line(self.started_at.elapsed());
+        self.bar.set_position(if self.total.is_some() {
+            self.completed_runs
+        } else {
+            self.started_at.elapsed().as_secs()
+        });
         self.bar.set_message(line.clone());
-        if self.bar.is_hidden() && self.last_line_at.elapsed() >= TELL_EVERY {
+        if self.bar.is_hidden() && self.last_line_at.elapsed() >= STATUS_INTERVAL {
             self.last_line_at = now();
-            say(&line);
+            print_info(&line);
         }
     }
 
     /// `1200 of 5000 runs, 85 runs/s, 2 findings, 44s left`
-    fn line(&self, elapsed: Duration) -> String {
-        let of = self.total.map(|total| format!(" of {total}")).unwrap_or_default();
-        let milliseconds = elapsed.as_millis().max(1);
-        let fresh = u128::from(self.done - self.before);
-        let rate = fresh * 1000 / milliseconds;
-        let by_runs = self.total.and_then(|total| {
-            let left = u128::from(total.saturating_sub(self.done)) * milliseconds / fresh.max(1);
-            u64::try_from(left / 1000).ok()
+    fn status_line(&self, elapsed: Duration) -> String {
+        let total_suffix = self.total.map(|total| format!(" of {total}")).unwrap_or_default();
+        let elapsed_ms = elapsed.as_millis().max(1);
+        let new_runs = u128::from(self.completed_runs - self.resumed_runs);
+        let rate = new_runs * 1000 / elapsed_ms;
+        let secs_until_done = self.total.and_then(|total| {
+            let remaining = u128::from(total.saturating_sub(self.completed_runs)) * elapsed_ms / new_runs.max(1);
+            u64::try_from(remaining / 1000).ok()
         });
-        let by_time = self.budget.map(|budget| budget.saturating_sub(elapsed).as_secs());
-        let left = [by_runs, by_time].into_iter().flatten().min().unwrap_or(0);
-        let left = humantime::format_duration(Duration::from_secs(left));
-        format!("{}{of} runs, {rate} runs/s, {}, {left} left", self.done, count(self.seen.len(), "finding"))
+        let secs_until_budget = self.budget.map(|budget| budget.saturating_sub(elapsed).as_secs());
+        let remaining = [secs_until_done, secs_until_budget].into_iter().flatten().min().unwrap_or(0);
+        let remaining = humantime::format_duration(Duration::from_secs(remaining));
+        format!(
+            "{}{total_suffix} runs, {rate} runs/s, {}, {remaining} left",
+            self.completed_runs,
+            count(self.seen_findings.len(), "finding")
+        )
     }
 
     /// Says what was not seen before.
-    fn first_sight(&mut self, record: &RunRecord) {
-        if record.canary && record.ended.kind().is_none() {
+    fn print_new_findings(&mut self, record: &RunRecord) {
+        if record.canary && record.ended.failure_kind().is_none() {
             return;
         }
-        let kinds = record.ended.kind().map(|kind| format!("{}/{kind}", record.cell.system));
-        let found = match &record.ended {
-            Ended::Judged(numbers) => numbers.found.as_slice(),
+        let kinds = record.ended.failure_kind().map(|kind| format!("{}/{kind}", record.cell.system));
+        let findings = match &record.ended {
+            RunOutcome::Judged(numbers) => numbers.found.as_slice(),
             _ => &[],
         };
-        let found = found.iter().map(|found| found.signature(&record.cell.system).to_string());
-        for what in kinds.into_iter().chain(found) {
-            if self.seen.insert(what.clone()) {
-                self.bar.suspend(|| say(&format!("found    {what} in {}, seed {}", record.cell, record.seed)));
+        let findings = findings.iter().map(|findings| findings.signature(&record.cell.system).to_string());
+        for signature in kinds.into_iter().chain(findings) {
+            if self.seen_findings.insert(signature.clone()) {
+                self.bar
+                    .suspend(|| print_info(&format!("found    {signature} in {}, seed {}", record.cell, record.seed)));
             }
         }
     }
@@ -109,7 +118,7 @@ fn now() -> Instant {
 #[cfg(test)]
 mod tests {
     use netsplit_campaign::shard::Shard;
-    use netsplit_campaign::spec::{Cell, Limits, MARK, RunSize};
+    use netsplit_campaign::spec::{Cell, FILE_TYPE, Limits, RunSize};
 
     use super::*;
 
@@ -118,7 +127,7 @@ mod tests {
         let cell =
             |number| Cell { system: "redis".into(), workload: "register".into(), nemesis: format!("nemesis-{number}") };
         Spec {
-            what: MARK.into(),
+            what: FILE_TYPE.into(),
             netsplit: "0.0.0".into(),
             name: "test".into(),
             cells: (0..cells).map(cell).collect(),
@@ -135,15 +144,15 @@ mod tests {
     }
 
     #[test]
-    fn the_rate_is_that_of_the_runs_since_it_began_and_the_time_left_is_what_ends_first() {
+    fn rate_excludes_resumed_runs_and_eta_uses_the_earliest_limit() {
         let mut spec = spec(10, 100);
         let mut progress = Progress::new(&spec, 7);
-        progress.done = 107;
-        let line = progress.line(Duration::from_secs(2));
+        progress.completed_runs = 107;
+        let line = progress.status_line(Duration::from_secs(2));
         assert_eq!(line, "107 of 1007 runs, 50 runs/s, 0 findings, 18s left");
         spec.budget_seconds = Some(12);
         let mut progress = Progress::new(&spec, 7);
-        progress.done = 107;
-        assert!(progress.line(Duration::from_secs(2)).ends_with("10s left"));
+        progress.completed_runs = 107;
+        assert!(progress.status_line(Duration::from_secs(2)).ends_with("10s left"));
     }
 }

@@ -4,80 +4,85 @@ use std::path::Path;
 
 use super::{Arguments, check};
 use crate::capsule;
-use crate::cli::planted_bugs::{tell_rows, write};
-use crate::cli::{Failure, interrupt, make_folder, say, unwritten};
-use crate::cluster::ready_made::ReadyMade;
+use crate::cli::planted_bugs::{emit_json_rows, write_file};
+use crate::cli::{CliError, create_output_dir, interrupt, print_info, write_error};
+use crate::cluster::ready_made::BuiltInServer;
 use crate::registry::Registry;
 use crate::simulate::require_engine;
-use netsplit_compare::servers::describe::{self, PAGE, TABLE};
+use netsplit_compare::servers::describe::{self, PAGE_FILE, TABLE_FILE};
 use netsplit_compare::servers::{self, Budget, ServerResult};
 use netsplit_report::table::Table;
 
 /// The most seeds of one setting, if nobody says it.
-const SEEDS: u64 = 50;
+const DEFAULT_MAX_SEEDS: u64 = 50;
 
 /// One server after another, and its row is written as soon as it is known.
-pub(super) fn measure(arguments: &Arguments, registry: &Registry) -> Result<u8, Failure> {
-    let (out, wanted) = (arguments.out(), wanted(&arguments.only)?);
-    let budget = Budget { seeds: arguments.seeds.unwrap_or(SEEDS), cpu: arguments.budget, stop: &interrupt::came };
-    require_engine().map_err(Failure::harness)?;
-    make_folder(out)?;
-    let mut made = Table::default();
-    for server in wanted {
-        if let Some(program) = server.missing() {
-            say(&format!(
+pub(super) fn measure(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
+    let (out, selected_servers) = (arguments.out_dir(), select_servers(&arguments.only)?);
+    let budget = Budget {
+        seeds: arguments.seeds.unwrap_or(DEFAULT_MAX_SEEDS),
+        cpu: arguments.budget,
+        stop: &interrupt::stop_requested,
+    };
+    require_engine().map_err(CliError::internal)?;
+    create_output_dir(out)?;
+    let mut new_rows = Table::default();
+    for server in selected_servers {
+        if let Some(program) = server.first_missing_dependency() {
+            print_info(&format!(
                 "{}: skipped because `{program}` is not installed. To install it: {}",
                 server.name, server.server.install
             ));
             continue;
         }
-        let result = servers::look_for(server, budget, registry)?;
-        if interrupt::came() {
-            let message = format!("interrupted. Completed results are in {}", out.join(TABLE).display());
-            return Err(Failure { exit_code: interrupt::INTERRUPTED, message });
+        let result = servers::reproduce_finding(server, budget, registry)?;
+        if interrupt::stop_requested() {
+            let message = format!("interrupted. Completed results are in {}", out.join(TABLE_FILE).display());
+            return Err(CliError { exit_code: interrupt::INTERRUPTED, message });
         }
         let row = describe::row(&result);
-        let table = describe::renewed(&stored(out)?, &row);
-        write(&out.join(TABLE), &table.csv())?;
-        write(&out.join(PAGE), &describe::markdown(&table))?;
+        let table = describe::merge_tables(&read_saved_table(out)?, &row);
+        write_file(&out.join(TABLE_FILE), &table.csv())?;
+        write_file(&out.join(PAGE_FILE), &describe::markdown(&table))?;
         write_runs(&result, out)?;
-        made = describe::renewed(&made, &row);
+        new_rows = describe::merge_tables(&new_rows, &row);
     }
     if out.join("matrix.md").is_file() {
         check::render_pages(arguments, registry)?;
     }
-    tell_rows("servers", &made);
-    say(describe::people(&made).plain().trim_end());
-    say(&format!("table   {}", out.join(PAGE).display()));
+    emit_json_rows("servers", &new_rows);
+    print_info(describe::display_table(&new_rows).to_plain_text().trim_end());
+    print_info(&format!("table   {}", out.join(PAGE_FILE).display()));
     Ok(0)
 }
 
 /// The table that is there; one without rows if there is none.
-pub(super) fn stored(out: &Path) -> Result<Table, Failure> {
-    if out.join(TABLE).is_file() { check::table(out, TABLE) } else { Ok(Table::default()) }
+pub(super) fn read_saved_table(out: &Path) -> Result<Table, CliError> {
+    if out.join(TABLE_FILE).is_file() { check::read_table(out, TABLE_FILE) } else { Ok(Table::default()) }
 }
 
 /// What was found goes where other runs do.
-fn write_runs(result: &ServerResult, out: &Path) -> Result<(), Failure> {
-    let of_other = result.holds.iter().flat_map(|(_, runs)| &runs.first);
-    let whole = result.runs.first.iter().chain(of_other).map(|(trial, _)| (trial, ""));
-    for (trial, suffix) in whole.chain(result.smallest.iter().map(|shrunk| (&shrunk.trial, "-shrunk"))) {
-        let folder = out.join("runs").join(capsule::name(&trial.case) + suffix);
-        make_folder(&out.join("runs"))?;
-        trial.write(&folder, None).map_err(|error| unwritten(&folder, &error))?;
-        say(&format!("report  {}", folder.join("report.html").display()));
+fn write_runs(result: &ServerResult, out: &Path) -> Result<(), CliError> {
+    let safer_config_failures = result.holds.iter().flat_map(|(_, runs)| &runs.first);
+    let full_runs = result.runs.first.iter().chain(safer_config_failures).map(|(trial, _)| (trial, ""));
+    for (trial, suffix) in full_runs.chain(result.smallest.iter().map(|shrunk| (&shrunk.trial, "-shrunk"))) {
+        let dir = out.join("runs").join(capsule::run_dir_name(&trial.case) + suffix);
+        create_output_dir(&out.join("runs"))?;
+        trial.write(&dir, None).map_err(|error| write_error(&dir, &error))?;
+        print_info(&format!("report  {}", dir.join("report.html").display()));
     }
     Ok(())
 }
 
 /// The servers of these names; all, if none is named.
-fn wanted(names: &[String]) -> Result<Vec<&'static ReadyMade>, Failure> {
-    if let Some(unknown) = names.iter().find(|name| !servers::servers().any(|server| server.name == name.as_str())) {
-        let all: Vec<&str> = servers::servers().map(|server| server.name).collect();
-        let unknown = unknown.escape_debug();
-        return Err(Failure::wrong_use(format!(
-            "--only: no server named `{unknown}` has a published finding. Choose from: {}",
-            all.join(", ")
+fn select_servers(names: &[String]) -> Result<Vec<&'static BuiltInServer>, CliError> {
+    if let Some(unknown_name) = names.iter().find(|name| !servers::servers().any(|server| server.name == name.as_str()))
+    {
+        let known_names: Vec<&str> = servers::servers().map(|server| server.name).collect();
+        let unknown_name = unknown_name.escape_debug();
+        return Err(CliError::usage(format!(
+            "--only: no server named `{unknown_name}` has a published finding. Choose from: {}",
+            known_names.join(", ")
         )));
     }
     Ok(servers::servers().filter(|server| names.is_empty() || names.iter().any(|name| name == server.name)).collect())

@@ -5,10 +5,10 @@ use std::num::IntErrorKind;
 
 use serde_json::Value as Json;
 
-use super::yaml::list;
+use super::yaml::as_list;
 
 /// Keys that are converted, or mean nothing where all nodes share one network and are started again when they end.
-const KNOWN: &[&str] = &[
+const HANDLED_KEYS: &[&str] = &[
     "image",
     "build",
     "command",
@@ -33,18 +33,21 @@ const KNOWN: &[&str] = &[
 #[derive(Clone, Copy)]
 pub(super) struct Service<'c> {
     pub(super) name: &'c str,
-    pub(super) keys: &'c Json,
+    pub(super) definition: &'c Json,
 }
 
 impl<'c> Service<'c> {
     /// The names by which others reach it.
     pub(super) fn hosts(self) -> impl Iterator<Item = &'c str> {
-        ["hostname", "container_name"].into_iter().filter_map(move |key| self.keys[key].as_str()).chain([self.name])
+        ["hostname", "container_name"]
+            .into_iter()
+            .filter_map(move |key| self.definition[key].as_str())
+            .chain([self.name])
     }
 
     /// Returns the number of replicas: 1 if the key is missing or holds a variable. A number that does not fit saturates.
     pub(super) fn replicas(self) -> usize {
-        let number = self.keys["deploy"]["replicas"].as_str().or(self.keys["scale"].as_str());
+        let number = self.definition["deploy"]["replicas"].as_str().or(self.definition["scale"].as_str());
         match number.map(str::parse::<usize>) {
             Some(Ok(replicas)) => replicas,
             Some(Err(error)) if *error.kind() == IntErrorKind::PosOverflow => usize::MAX,
@@ -53,19 +56,21 @@ impl<'c> Service<'c> {
     }
 
     /// Whether both are nodes of one program; a worker beside a server of the same image has no port.
-    pub(super) fn is_like(self, other: Service<'_>) -> bool {
-        let [stem, others] = [self.name, other.name].map(|name| name.trim_end_matches(|c: char| c.is_ascii_digit()));
-        ["image", "build"].iter().all(|key| self.keys[key] == other.keys[key])
-            && (stem == others || self.port().is_some() && self.port() == other.port())
+    pub(super) fn is_same_program(self, other: Service<'_>) -> bool {
+        let [stem, other_stem] =
+            [self.name, other.name].map(|name| name.trim_end_matches(|c: char| c.is_ascii_digit()));
+        ["image", "build"].iter().all(|key| self.definition[key] == other.definition[key])
+            && (stem == other_stem || self.port().is_some() && self.port() == other.port())
     }
 
-    fn written_command(self) -> Vec<String> {
-        [words(&self.keys["entrypoint"]), words(&self.keys["command"])].concat()
+    fn explicit_command(self) -> Vec<String> {
+        [to_args(&self.definition["entrypoint"]), to_args(&self.definition["command"])].concat()
     }
 
     /// The name of its image, where only that knows the program.
     fn guessed_program(self) -> Option<&'c str> {
-        let image = self.keys["image"].as_str().and_then(|image| image.rsplit('/').next()?.split([':', '@']).next());
+        let image =
+            self.definition["image"].as_str().and_then(|image| image.rsplit('/').next()?.split([':', '@']).next());
         let program = match image.unwrap_or(self.name) {
             "redis" => "redis-server",
             "mongo" => "mongod",
@@ -74,38 +79,38 @@ impl<'c> Service<'c> {
             "mysql" => "mysqld",
             other => other,
         };
-        self.written_command().first().is_none_or(|first| first.starts_with('-')).then_some(program)
+        self.explicit_command().first().is_none_or(|first| first.starts_with('-')).then_some(program)
     }
 
     pub(super) fn command(self) -> Vec<String> {
-        self.guessed_program().map(str::to_owned).into_iter().chain(self.written_command()).collect()
+        self.guessed_program().map(str::to_owned).into_iter().chain(self.explicit_command()).collect()
     }
 
     pub(super) fn environment(self) -> BTreeMap<String, String> {
         let variable = |name: &str, value: Option<&str>| {
             (name.to_owned(), value.map_or_else(|| format!("${{{name}}}"), str::to_owned))
         };
-        let assigned = |line: &str| {
+        let parse_assignment = |line: &str| {
             line.split_once('=').map_or_else(|| variable(line, None), |(name, value)| variable(name, Some(value)))
         };
-        match &self.keys["environment"] {
+        match &self.definition["environment"] {
             Json::Object(fields) => fields.iter().map(|(name, value)| variable(name, value.as_str())).collect(),
-            lines => list(lines).iter().filter_map(Json::as_str).map(assigned).collect(),
+            lines => as_list(lines).iter().filter_map(Json::as_str).map(parse_assignment).collect(),
         }
     }
 
     /// The first port within its container.
     pub(super) fn port(self) -> Option<u16> {
-        list(&self.keys["ports"]).iter().chain(list(&self.keys["expose"])).find_map(|port| {
+        as_list(&self.definition["ports"]).iter().chain(as_list(&self.definition["expose"])).find_map(|port| {
             let port = port.as_str().or(port["target"].as_str())?.rsplit(':').next()?;
             port.trim_end_matches("/tcp").split('-').next()?.parse().ok()
         })
     }
 
     /// Its health check as a request: the key, its text, and the port if it names one.
-    pub(super) fn ready(self) -> Option<(&'static str, String, Option<u16>)> {
-        let check = Some(&self.keys["healthcheck"]).filter(|check| check["disable"] != "true")?;
-        words(&check["test"]).join(" ").split([' ', '"', '\'', ';']).find_map(|word| match word {
+    pub(super) fn health_check(self) -> Option<(&'static str, String, Option<u16>)> {
+        let check = Some(&self.definition["healthcheck"]).filter(|check| check["disable"] != "true")?;
+        to_args(&check["test"]).join(" ").split([' ', '"', '\'', ';']).find_map(|word| match word {
             "redis-cli" | "valkey-cli" => Some(("redis", "PING".into(), None)),
             "pg_isready" => Some(("sql", "SELECT 1".into(), None)),
             "mysqladmin" | "mariadb-admin" => Some(("mysql", "SELECT 1".into(), None)),
@@ -119,9 +124,9 @@ impl<'c> Service<'c> {
     }
 
     /// What its owner has to do by hand.
-    pub(super) fn left(self) -> Vec<String> {
+    pub(super) fn manual_steps(self) -> Vec<String> {
         let command = self.command();
-        let mut left = vec![match self.guessed_program() {
+        let mut steps = vec![match self.guessed_program() {
             Some(program) => {
                 format!(
                     "`{program}` is a guess, because the image defines the command: check the command, and install the program on this machine"
@@ -129,28 +134,29 @@ impl<'c> Service<'c> {
             }
             None => format!("netsplit does not run images: `{}` and its files must be on this machine", command[0]),
         }];
-        let unset = command.into_iter().chain(self.environment().into_values()).filter(|text| text.contains('$'));
-        left.extend(unset.map(|text| {
+        let unexpanded_values =
+            command.into_iter().chain(self.environment().into_values()).filter(|text| text.contains('$'));
+        steps.extend(unexpanded_values.map(|text| {
             format!("`{text}` has a variable: replace the variable with its value, unless a shell expands it")
         }));
-        for (key, value) in self.keys.as_object().into_iter().flatten() {
+        for (key, value) in self.definition.as_object().into_iter().flatten() {
             match key.as_str() {
-                "volumes" => left.push(format!(
+                "volumes" => steps.push(format!(
                     "the volumes {value} are not mounted: each node writes to a private copy of these paths, and `copy` provides input files"
                 )),
                 "depends_on" => {
-                    left.push("all nodes start at once: make `startup_timeout` long enough for this service to wait for its dependencies".into());
+                    steps.push("all nodes start at once: make `startup_timeout` long enough for this service to wait for its dependencies".into());
                 }
-                _ if KNOWN.contains(&key.as_str()) || key.starts_with("x-") => {}
-                _ => left.push(format!("`{key}` was not converted")),
+                _ if HANDLED_KEYS.contains(&key.as_str()) || key.starts_with("x-") => {}
+                _ => steps.push(format!("`{key}` was not converted")),
             }
         }
-        left
+        steps
     }
 }
 
 /// A list, or a text that is split as a shell does it.
-fn words(json: &Json) -> Vec<String> {
-    let split = json.as_str().and_then(shlex::split);
-    split.unwrap_or_else(|| list(json).iter().filter_map(Json::as_str).map(str::to_owned).collect())
+fn to_args(json: &Json) -> Vec<String> {
+    let shell_args = json.as_str().and_then(shlex::split);
+    shell_args.unwrap_or_else(|| as_list(json).iter().filter_map(Json::as_str).map(str::to_owned).collect())
 }

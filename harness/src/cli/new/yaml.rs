@@ -7,15 +7,15 @@ use yaml_rust2::parser::{Event, Parser};
 use yaml_rust2::{Yaml, YamlLoader};
 
 /// Aliases of aliases make billions of values of a few lines.
-const MOST_BYTES: usize = 16 << 20;
-const VALUE_BYTES: usize = 64;
-const DEEPEST: usize = 64;
+const MAX_EXPANDED_BYTES: usize = 16 << 20;
+const VALUE_OVERHEAD_BYTES: usize = 64;
+const MAX_DEPTH: usize = 64;
 
 /// The first document, with every scalar as a text. Variables have their defaults: the user's own may be secrets, and stay out of files.
 pub(super) fn read(text: &str) -> Result<Json, String> {
     check_size(text)?;
     let documents = YamlLoader::load_from_str(text).map_err(|error| error.to_string())?;
-    Ok(documents.first().map(json).unwrap_or_default())
+    Ok(documents.first().map(to_json).unwrap_or_default())
 }
 
 /// The size and nesting depth of a value after its aliases are expanded.
@@ -29,19 +29,19 @@ struct Extent {
 fn check_size(text: &str) -> Result<(), String> {
     let (mut parser, mut anchors, mut total_bytes) = (Parser::new_from_str(text), BTreeMap::new(), 0);
     // The collections that are not closed yet, each with its anchor and its extent so far.
-    let mut open: Vec<(usize, Extent)> = Vec::new();
+    let mut open_collections: Vec<(usize, Extent)> = Vec::new();
     loop {
         let (anchor, extent) = match parser.next_token().map_err(|error| error.to_string())?.0 {
             Event::StreamEnd => return Ok(()),
             Event::SequenceStart(anchor, _) | Event::MappingStart(anchor, _) => {
-                open.push((anchor, Extent { bytes: VALUE_BYTES, depth: 1 }));
-                total_bytes += VALUE_BYTES;
+                open_collections.push((anchor, Extent { bytes: VALUE_OVERHEAD_BYTES, depth: 1 }));
+                total_bytes += VALUE_OVERHEAD_BYTES;
                 (0, Extent::default())
             }
-            Event::SequenceEnd | Event::MappingEnd => open.pop().unwrap_or_default(),
+            Event::SequenceEnd | Event::MappingEnd => open_collections.pop().unwrap_or_default(),
             Event::Scalar(text, _, anchor, _) => {
-                total_bytes += VALUE_BYTES + text.len();
-                (anchor, Extent { bytes: VALUE_BYTES + text.len(), depth: 0 })
+                total_bytes += VALUE_OVERHEAD_BYTES + text.len();
+                (anchor, Extent { bytes: VALUE_OVERHEAD_BYTES + text.len(), depth: 0 })
             }
             Event::Alias(anchor) => {
                 let extent: Extent = anchors.get(&anchor).copied().unwrap_or_default();
@@ -55,34 +55,38 @@ fn check_size(text: &str) -> Result<(), String> {
             anchors.insert(anchor, extent);
             total_bytes += extent.bytes;
         }
-        if total_bytes > MOST_BYTES {
+        if total_bytes > MAX_EXPANDED_BYTES {
             return Err(format!(
                 "the file is too large: more than {} MiB after its aliases are expanded",
-                MOST_BYTES >> 20
+                MAX_EXPANDED_BYTES >> 20
             ));
         }
-        if open.len() + extent.depth > DEEPEST {
-            return Err(format!("the nesting is too deep: more than {DEEPEST} levels after its aliases are expanded"));
+        if open_collections.len() + extent.depth > MAX_DEPTH {
+            return Err(format!(
+                "the nesting is too deep: more than {MAX_DEPTH} levels after its aliases are expanded"
+            ));
         }
-        if let Some((_, parent)) = open.last_mut() {
+        if let Some((_, parent)) = open_collections.last_mut() {
             *parent = Extent { bytes: parent.bytes + extent.bytes, depth: parent.depth.max(extent.depth + 1) };
         }
     }
 }
 
-fn json(yaml: &Yaml) -> Json {
+fn to_json(yaml: &Yaml) -> Json {
     match yaml {
         Yaml::String(text) | Yaml::Real(text) => {
-            text.split("$$").map(with_defaults).collect::<Vec<_>>().join("$").into()
+            text.split("$$").map(expand_defaults).collect::<Vec<_>>().join("$").into()
         }
         Yaml::Integer(number) => number.to_string().into(),
-        Yaml::Boolean(is) => is.to_string().into(),
-        Yaml::Array(items) => items.iter().map(json).collect(),
+        Yaml::Boolean(flag) => flag.to_string().into(),
+        Yaml::Array(items) => items.iter().map(to_json).collect(),
         Yaml::Hash(entries) => {
-            let mut fields: Map<_, _> =
-                entries.iter().filter_map(|(key, value)| Some((json(key).as_str()?.to_owned(), json(value)))).collect();
+            let mut fields: Map<_, _> = entries
+                .iter()
+                .filter_map(|(key, value)| Some((to_json(key).as_str()?.to_owned(), to_json(value))))
+                .collect();
             let merged = fields.remove("<<").unwrap_or_default();
-            for (key, value) in list(&merged).iter().filter_map(Json::as_object).flatten() {
+            for (key, value) in as_list(&merged).iter().filter_map(Json::as_object).flatten() {
                 fields.entry(key).or_insert_with(|| value.clone());
             }
             fields.into()
@@ -92,22 +96,22 @@ fn json(yaml: &Yaml) -> Json {
 }
 
 /// The items of a list; one value is a list of one.
-pub(super) fn list(json: &Json) -> &[Json] {
+pub(super) fn as_list(json: &Json) -> &[Json] {
     match json {
         Json::Null => &[],
         Json::Array(items) => items,
-        one => std::slice::from_ref(one),
+        value => std::slice::from_ref(value),
     }
 }
 
 /// `${PORT:-80}` is `80`; a variable without a default stays.
-fn with_defaults(text: &str) -> String {
-    let default = |part: &str| {
+fn expand_defaults(text: &str) -> String {
+    let expand_variable = |part: &str| {
         let rest = part.trim_start_matches(|c: char| c.is_ascii_alphanumeric() || c == '_');
-        let (default, after) = rest.strip_prefix(":-").or(rest.strip_prefix('-'))?.split_once('}')?;
-        Some([default, after].concat())
+        let (expand_variable, after) = rest.strip_prefix(":-").or(rest.strip_prefix('-'))?.split_once('}')?;
+        Some([expand_variable, after].concat())
     };
     let mut parts = text.split("${");
     let first = parts.next().map(str::to_owned);
-    first.into_iter().chain(parts.map(|part| default(part).unwrap_or_else(|| ["${", part].concat()))).collect()
+    first.into_iter().chain(parts.map(|part| expand_variable(part).unwrap_or_else(|| ["${", part].concat()))).collect()
 }

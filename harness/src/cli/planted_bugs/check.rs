@@ -3,64 +3,64 @@
 
 use std::path::Path;
 
-use super::{Arguments, TABLE, wanted};
+use super::{Arguments, CSV_FILE, select_bugs};
 use crate::cli::bar::with_bar;
-use crate::cli::{Failure, say, say_finding};
+use crate::cli::{CliError, print_important, print_info};
 use crate::registry::Registry;
-use netsplit_campaign::NotRun;
+use netsplit_campaign::SweepError;
 use netsplit_compare::planted_bugs::bugs::Bug;
 use netsplit_compare::planted_bugs::describe;
 use netsplit_report::table::{Row, Table};
 
 /// The exit code is 1 if anything differs.
-pub(super) fn check(arguments: &Arguments, registry: &Registry) -> Result<u8, Failure> {
-    let (path, bugs) = (arguments.out().join(TABLE), wanted(&arguments.bugs)?);
-    let table = read(&path)?;
+pub(super) fn check(arguments: &Arguments, registry: &Registry) -> Result<u8, CliError> {
+    let (path, bugs) = (arguments.out_dir().join(CSV_FILE), select_bugs(&arguments.bugs)?);
+    let table = read_table(&path)?;
     let rows: Vec<Option<Row<'_>>> =
-        bugs.iter().map(|bug| table.rows().find(|row| describe::is_of(*row, bug))).collect();
+        bugs.iter().map(|bug| table.rows().find(|row| describe::is_row_for(*row, bug))).collect();
     let rows: Vec<(Option<Row<'_>>, Bug)> = rows.into_iter().zip(bugs).collect();
-    let found = with_bar(arguments.jobs(), |jobs, _| {
-        jobs.all(&rows, |(row, bug)| {
-            row.map_or(Ok(Some("missing from the table".to_owned())), |row| other(row, bug, registry))
+    let row_differences = with_bar(arguments.jobs(), |jobs, _| {
+        jobs.try_map(&rows, |(row, bug)| {
+            row.map_or(Ok(Some("missing from the table".to_owned())), |row| diff_row(row, bug, registry))
         })
     })?;
-    let differs: Vec<String> = found
+    let differences: Vec<String> = row_differences
         .into_iter()
         .zip(&rows)
-        .filter_map(|(what, (_, Bug { system, workload, nemesis, .. }))| {
-            Some(format!("{system} ({workload}, {nemesis}): {}", what?))
+        .filter_map(|(difference, (_, Bug { system, workload, nemesis, .. }))| {
+            Some(format!("{system} ({workload}, {nemesis}): {}", difference?))
         })
         .collect();
-    for one in &differs {
-        say_finding(one);
+    for message in &differences {
+        print_important(message);
     }
-    let (all, path) = (rows.len(), path.display());
-    match differs.len() {
-        0 => say(&format!("{path}: up to date")),
-        some => say_finding(&format!(
-            "{path}: {some} of {all} rows are out of date; run `netsplit planted-bugs` to regenerate them"
+    let (total, path) = (rows.len(), path.display());
+    match differences.len() {
+        0 => print_info(&format!("{path}: up to date")),
+        outdated_count => print_important(&format!(
+            "{path}: {outdated_count} of {total} rows are out of date; run `netsplit planted-bugs` to regenerate them"
         )),
     }
-    Ok(u8::from(!differs.is_empty()))
+    Ok(u8::from(!differences.is_empty()))
 }
 
-fn read(path: &Path) -> Result<Table, Failure> {
-    let refused = |why: &dyn std::fmt::Display| {
-        Failure::wrong_use(format!("{}: {why}; run `netsplit planted-bugs` to create the table", path.display()))
+fn read_table(path: &Path) -> Result<Table, CliError> {
+    let file_error = |reason: &dyn std::fmt::Display| {
+        CliError::usage(format!("{}: {reason}; run `netsplit planted-bugs` to create the table", path.display()))
     };
-    let text = std::fs::read_to_string(path).map_err(|error| refused(&error))?;
-    Table::from_csv(&text).map_err(|error| refused(&error))
+    let text = std::fs::read_to_string(path).map_err(|error| file_error(&error))?;
+    Table::from_csv(&text).map_err(|error| file_error(&error))
 }
 
 /// What is other than the row says, if anything is.
-fn other(row: Row<'_>, bug: &Bug, registry: &Registry) -> Result<Option<String>, NotRun> {
-    let Ok(first) = row.text("first_seed").parse::<u64>() else {
+fn diff_row(row: Row<'_>, bug: &Bug, registry: &Registry) -> Result<Option<String>, SweepError> {
+    let Ok(first_seed) = row.text("first_seed").parse::<u64>() else {
         return Ok(Some("the table lists this bug as missed".into()));
     };
-    let then = format!("{} in seed {first}", row.text("anomaly"));
-    let Some((seed, shown)) = bug.first(first, registry)? else {
-        return Ok(Some(format!("expected {then}, but no seed up to {first} found the bug")));
+    let expected = format!("{} in seed {first_seed}", row.text("anomaly"));
+    let Some((seed, signature)) = bug.first_detection(first_seed, registry)? else {
+        return Ok(Some(format!("expected {expected}, but no seed up to {first_seed} found the bug")));
     };
-    let now = format!("{} in seed {seed}", shown.anomaly);
-    Ok((now != then).then(|| format!("expected {then}, but found {now}")))
+    let actual = format!("{} in seed {seed}", signature.anomaly);
+    Ok((actual != expected).then(|| format!("expected {expected}, but found {actual}")))
 }

@@ -20,242 +20,247 @@ use tokio::net::TcpStream;
 use tokio::process::{Child, ChildStdin, Command};
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
-use super::{Arguments, GUARD, describe, folder, stop};
-use crate::cli::{Failure, say, warn};
+use super::{Arguments, GUARD_COMMAND, describe, host_data_dir, stop};
+use crate::cli::{CliError, print_info, warn};
 use crate::serve::layout::{Layout, free_port};
 use crate::serve::redis;
-use crate::serve::requests::requests;
+use crate::serve::requests::example_requests;
 use crate::simulate::redis_server;
 
 /// A child that does not serve after this long never will.
-const STARTS_WITHIN: Duration = Duration::from_secs(10);
+const STARTUP_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// How long children have to end when they are asked to.
-const ENDS_WITHIN: Duration = Duration::from_secs(5);
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// What is served, and where its files are.
-struct Served<'a> {
+struct LocalCluster<'a> {
     arguments: &'a Arguments,
     system: &'a System,
     layout: Layout,
-    data: PathBuf,
+    data_dir: PathBuf,
     /// Removed at the end.
-    temporary: Option<TempDir>,
+    temp_dir: Option<TempDir>,
 }
 
 /// A process that this one started.
-struct Started {
+struct ChildProcess {
     name: Arc<str>,
     child: Child,
     /// The child lives as long as this is open.
-    input: Option<ChildStdin>,
+    stdin: Option<ChildStdin>,
     /// Whom a person kills: the child, or what it guards.
-    number: u32,
+    pid: u32,
     /// How a person starts it again.
-    again: String,
+    restart_command: String,
 }
 
 /// Serves until it is asked to stop.
-pub(super) fn run(arguments: &Arguments, system: &System, given: Option<SocketAddr>) -> Result<u8, Failure> {
-    let layout = layout(arguments)?;
-    let temporary = match &arguments.data {
+pub(super) fn run(arguments: &Arguments, system: &System, external_redis: Option<SocketAddr>) -> Result<u8, CliError> {
+    let layout = allocate_ports(arguments)?;
+    let temp_dir = match &arguments.data {
         Some(_) => None,
-        None => Some(tempfile::Builder::new().prefix("netsplit-serve-").tempdir().map_err(Failure::harness)?),
+        None => Some(tempfile::Builder::new().prefix("netsplit-serve-").tempdir().map_err(CliError::internal)?),
     };
-    let data = match (&arguments.data, &temporary) {
-        (Some(path), _) => std::path::absolute(path).map_err(Failure::harness)?,
-        (None, folder) => folder.as_ref().map(|folder| folder.path().to_owned()).unwrap_or_default(),
+    let data = match (&arguments.data, &temp_dir) {
+        (Some(path), _) => std::path::absolute(path).map_err(CliError::internal)?,
+        (None, dir) => dir.as_ref().map(|dir| dir.path().to_owned()).unwrap_or_default(),
     };
-    let mut served = Served { arguments, system, layout, data, temporary };
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(Failure::harness)?;
-    let ended = runtime.block_on(async {
+    let mut cluster = LocalCluster { arguments, system, layout, data_dir: data, temp_dir };
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(CliError::internal)?;
+    let result = runtime.block_on(async {
         let mut children = Vec::new();
-        let failed = tokio::select! {
+        let startup_error = tokio::select! {
             biased;
-            () = stop::asked(false) => None,
-            failure = served.serve(given, &mut children) => Some(failure),
+            () = stop::wait_for_shutdown(false) => None,
+            failure = cluster.serve(external_redis, &mut children) => Some(failure),
         };
-        end(children).await?;
-        failed.map_or(Ok(()), Err)
+        stop_children(children).await?;
+        startup_error.map_or(Ok(()), Err)
     });
-    if let Some(folder) = served.temporary {
-        folder
-            .close()
-            .map_err(|error| Failure::harness(format!("cannot delete {}: {error}", served.data.display())))?;
+    if let Some(dir) = cluster.temp_dir {
+        dir.close()
+            .map_err(|error| CliError::internal(format!("cannot delete {}: {error}", cluster.data_dir.display())))?;
     }
-    ended.map(|()| 0)
+    result.map(|()| 0)
 }
 
-fn layout(arguments: &Arguments) -> Result<Layout, Failure> {
+fn allocate_ports(arguments: &Arguments) -> Result<Layout, CliError> {
     if arguments.port == 0 {
-        return Layout::free(arguments.nodes).map_err(Failure::harness);
+        return Layout::on_free_ports(arguments.nodes).map_err(CliError::internal);
     }
-    let layout = Layout::new(arguments.nodes, arguments.port).map_err(Failure::wrong_use)?;
-    layout.must_be_free().map_err(Failure::wrong_use)?;
+    let layout = Layout::new(arguments.nodes, arguments.port).map_err(CliError::usage)?;
+    layout.check_ports_free().map_err(CliError::usage)?;
     Ok(layout)
 }
 
-impl Served<'_> {
+impl LocalCluster<'_> {
     /// Starts everything, then tells of whatever ends; returns only if something could not be started.
-    async fn serve(&mut self, given: Option<SocketAddr>, children: &mut Vec<Started>) -> Failure {
-        match self.start(given, children).await {
-            Ok(()) => watch(children).await,
+    async fn serve(&mut self, external_redis: Option<SocketAddr>, children: &mut Vec<ChildProcess>) -> CliError {
+        match self.start(external_redis, children).await {
+            Ok(()) => report_exits(children).await,
             Err(failure) => failure,
         }
     }
 
-    async fn start(&mut self, given: Option<SocketAddr>, children: &mut Vec<Started>) -> Result<(), Failure> {
+    async fn start(
+        &mut self,
+        external_redis: Option<SocketAddr>,
+        children: &mut Vec<ChildProcess>,
+    ) -> Result<(), CliError> {
         if let Some(fsync) = self.system.redis {
-            let address = match given {
-                Some(address) => ask(address, fsync)?,
+            let address = match external_redis {
+                Some(address) => check_external_redis(address, fsync)?,
                 None => self.start_redis(fsync, children).await?,
             };
-            self.layout = self.layout.clone().on(Some(address));
+            self.layout = self.layout.clone().with_redis(Some(address));
         }
-        let nodes_from = children.len();
+        let first_node_index = children.len();
         for name in self.layout.names() {
             children.push(self.start_node(name)?);
         }
-        for node in &mut children[nodes_from..] {
-            let address = self.layout.clients_of(&node.name);
-            until(node, async || TcpStream::connect(address).await.is_ok()).await?;
+        for node in &mut children[first_node_index..] {
+            let address = self.layout.client_addr(&node.name);
+            wait_until_ready(node, async || TcpStream::connect(address).await.is_ok()).await?;
         }
-        self.tell(given.is_none(), children);
+        self.print_instructions(external_redis.is_none(), children);
         Ok(())
     }
 
-    fn start_node(&self, name: Arc<str>) -> Result<Started, Failure> {
-        let Served { arguments, system, layout, data, .. } = self;
-        let mut command = Command::new(std::env::current_exe().map_err(Failure::harness)?);
+    fn start_node(&self, name: Arc<str>) -> Result<ChildProcess, CliError> {
+        let LocalCluster { arguments, system, layout, data_dir: data, .. } = self;
+        let mut command = Command::new(std::env::current_exe().map_err(CliError::internal)?);
         command.args(["serve", system.name, "--until-eof", "--node", &name, "--cookie", &arguments.cookie]);
         command.args(["--nodes", &arguments.nodes.to_string(), "--port", &layout.first_port().to_string()]);
         command.arg("--data").arg(data);
         if let Some(redis) = layout.redis() {
             command.args(["--redis", &format!("redis://{redis}")]);
         }
-        let again = format!("{} {name}", describe::start_again(system, layout, data, &arguments.cookie));
-        started(name, &mut command, again)
+        let restart_command = format!("{} {name}", describe::restart_command(system, layout, data, &arguments.cookie));
+        spawn_child(name, &mut command, restart_command)
     }
 
     /// Starts a private Redis; returns where it is.
-    async fn start_redis(&self, fsync: Fsync, children: &mut Vec<Started>) -> Result<SocketAddr, Failure> {
+    async fn start_redis(&self, fsync: Fsync, children: &mut Vec<ChildProcess>) -> Result<SocketAddr, CliError> {
         redis_server::version().map_err(|error| {
             let system = self.system.name;
-            Failure::harness(format!(
+            CliError::internal(format!(
                 "`{system}` needs Redis: {error}. To use a running server, pass --redis redis://HOST:PORT"
             ))
         })?;
-        let folder = folder(&self.data, self.system, REDIS);
-        std::fs::create_dir_all(&folder).map_err(|error| Failure::harness(format!("{}: {error}", folder.display())))?;
-        let port = free_port().map_err(Failure::harness)?;
-        let server = redis::arguments(port, &folder, fsync);
-        let mut command = Command::new(std::env::current_exe().map_err(Failure::harness)?);
-        command.args([GUARD, "redis-server"]).args(&server).stdout(Stdio::piped());
-        let words = server.iter().map(|word| word.to_string_lossy().into_owned());
-        let again = describe::command(["redis-server".to_owned()].into_iter().chain(words));
+        let dir = host_data_dir(&self.data_dir, self.system, REDIS);
+        std::fs::create_dir_all(&dir).map_err(|error| CliError::internal(format!("{}: {error}", dir.display())))?;
+        let port = free_port().map_err(CliError::internal)?;
+        let server_args = redis::server_args(port, &dir, fsync);
+        let mut command = Command::new(std::env::current_exe().map_err(CliError::internal)?);
+        command.args([GUARD_COMMAND, "redis-server"]).args(&server_args).stdout(Stdio::piped());
+        let args = server_args.iter().map(|arg| arg.to_string_lossy().into_owned());
+        let restart_command = describe::shell_command(["redis-server".to_owned()].into_iter().chain(args));
         // It is ended with the others from here on, whatever happens next.
-        children.push(started(REDIS.into(), &mut command, again)?);
+        children.push(spawn_child(REDIS.into(), &mut command, restart_command)?);
         let guard = children.last_mut().expect("the child was just pushed");
         let output = guard.child.stdout.take().expect("stdout is piped");
-        let number = BufReader::new(output).lines().next_line().await.map_err(Failure::harness)?;
-        guard.number = number.and_then(|number| number.parse().ok()).unwrap_or(guard.number);
+        let pid = BufReader::new(output).lines().next_line().await.map_err(CliError::internal)?;
+        guard.pid = pid.and_then(|pid| pid.parse().ok()).unwrap_or(guard.pid);
         let address = SocketAddr::from(([127, 0, 0, 1], port));
-        until(guard, async || redis::probe(address, fsync).is_ok()).await?;
+        wait_until_ready(guard, async || redis::probe(address, fsync).is_ok()).await?;
         Ok(address)
     }
 
-    fn tell(&self, private_redis: bool, children: &[Started]) {
-        let Served { system, layout, data, .. } = self;
+    fn print_instructions(&self, private_redis: bool, children: &[ChildProcess]) {
+        let LocalCluster { system, layout, data_dir: data, .. } = self;
         let count = layout.names().len();
-        say(&format!(
+        print_info(&format!(
             "{}: {count} node{} running (press Ctrl-C to stop)",
             system.name,
             if count == 1 { "" } else { "s" }
         ));
-        for Started { name, number, .. } in children.iter().filter(|started| started.name.as_ref() != REDIS) {
-            say(&format!("  {name:<6} http://{}  process {number}", layout.clients_of(name)));
+        for ChildProcess { name, pid, .. } in children.iter().filter(|process| process.name.as_ref() != REDIS) {
+            print_info(&format!("  {name:<6} http://{}  process {pid}", layout.client_addr(name)));
         }
         if let (Some(address), Some(fsync)) = (layout.redis(), system.redis) {
-            let whose = if private_redis {
-                let number = children.iter().find(|child| child.name.as_ref() == REDIS).map_or(0, |child| child.number);
-                format!("process {number}, appendfsync {}", redis::word(fsync))
+            let ownership = if private_redis {
+                let pid = children.iter().find(|child| child.name.as_ref() == REDIS).map_or(0, |child| child.pid);
+                format!("process {pid}, appendfsync {}", redis::appendfsync_value(fsync))
             } else {
                 "external (netsplit does not start, stop or flush it)".to_owned()
             };
-            say(&format!("  {REDIS:<6} redis://{address}  {whose}"));
+            print_info(&format!("  {REDIS:<6} redis://{address}  {ownership}"));
         }
-        let kept =
-            if self.temporary.is_some() { "deleted on exit (use --data DIR to keep it)" } else { "kept on exit" };
-        say(&format!("  data   {}  {kept}", data.display()));
-        say("Try these requests in order:");
-        for line in requests(system, layout) {
-            say(&format!("  {line}"));
+        let retention =
+            if self.temp_dir.is_some() { "deleted on exit (use --data DIR to keep it)" } else { "kept on exit" };
+        print_info(&format!("  data   {}  {retention}", data.display()));
+        print_info("Try these requests in order:");
+        for line in example_requests(system, layout) {
+            print_info(&format!("  {line}"));
         }
         if let Some(last) = children.last() {
-            say(&format!("To kill and restart {}:", last.name));
-            say(&format!("  kill -9 {}", last.number));
-            say(&format!("  {}", last.again));
+            print_info(&format!("To kill and restart {}:", last.name));
+            print_info(&format!("  kill -9 {}", last.pid));
+            print_info(&format!("  {}", last.restart_command));
         }
     }
 }
 
 /// A Redis that somebody named must answer; what it lacks is said once.
-fn ask(address: SocketAddr, fsync: Fsync) -> Result<SocketAddr, Failure> {
-    if let Some(lacks) = redis::probe(address, fsync).map_err(Failure::wrong_use)? {
-        warn(&format!("redis://{address}: {lacks}"));
+fn check_external_redis(address: SocketAddr, fsync: Fsync) -> Result<SocketAddr, CliError> {
+    if let Some(warning) = redis::probe(address, fsync).map_err(CliError::usage)? {
+        warn(&format!("redis://{address}: {warning}"));
     }
     Ok(address)
 }
 
 /// Starts a child that lives no longer than this process, out of reach of a Ctrl-C that is meant for this one.
-fn started(name: Arc<str>, command: &mut Command, again: String) -> Result<Started, Failure> {
+fn spawn_child(name: Arc<str>, command: &mut Command, restart_command: String) -> Result<ChildProcess, CliError> {
     #[cfg(unix)]
     command.process_group(0);
     let mut child =
-        command.stdin(Stdio::piped()).kill_on_drop(true).spawn().map_err(|error| not_started(&name, &error))?;
-    let (input, number) = (child.stdin.take(), child.id().unwrap_or_default());
-    Ok(Started { name, child, input, number, again })
+        command.stdin(Stdio::piped()).kill_on_drop(true).spawn().map_err(|error| start_error(&name, &error))?;
+    let (stdin, pid) = (child.stdin.take(), child.id().unwrap_or_default());
+    Ok(ChildProcess { name, child, stdin, pid, restart_command })
 }
 
-fn not_started(name: &str, error: &io::Error) -> Failure {
-    Failure::harness(format!("cannot start {name}: {error}"))
+fn start_error(name: &str, error: &io::Error) -> CliError {
+    CliError::internal(format!("cannot start {name}: {error}"))
 }
 
 /// Waits until a child serves, or says why it does not.
-async fn until(started: &mut Started, serves: impl AsyncFn() -> bool) -> Result<(), Failure> {
-    let waiting = async {
-        while !serves().await {
-            if let Some(status) = started.child.try_wait().map_err(|error| not_started(&started.name, &error))? {
-                return Err(Failure::harness(format!("{} did not start: {status}", started.name)));
+async fn wait_until_ready(process: &mut ChildProcess, is_ready: impl AsyncFn() -> bool) -> Result<(), CliError> {
+    let poll_loop = async {
+        while !is_ready().await {
+            if let Some(status) = process.child.try_wait().map_err(|error| start_error(&process.name, &error))? {
+                return Err(CliError::internal(format!("{} did not start: {status}", process.name)));
             }
-            sleep(stop::LOOK).await;
+            sleep(stop::POLL_INTERVAL).await;
         }
         Ok(())
     };
-    let late = || Failure::harness(format!("{} did not start within {STARTS_WITHIN:?}", started.name));
-    timeout(STARTS_WITHIN, waiting).await.unwrap_or_else(|_| Err(late()))
+    let timeout_error = || CliError::internal(format!("{} did not start within {STARTUP_TIMEOUT:?}", process.name));
+    timeout(STARTUP_TIMEOUT, poll_loop).await.unwrap_or_else(|_| Err(timeout_error()))
 }
 
 /// Tells of whatever ends, for ever.
-async fn watch(children: &mut [Started]) -> Failure {
-    let ends = children.iter_mut().map(|started| async { (started.child.wait().await, &started.name, &started.again) });
-    let mut ends: FuturesUnordered<_> = ends.collect();
-    while let Some((status, name, again)) = ends.next().await {
+async fn report_exits(children: &mut [ChildProcess]) -> CliError {
+    let exits = children
+        .iter_mut()
+        .map(|process| async { (process.child.wait().await, &process.name, &process.restart_command) });
+    let mut exits: FuturesUnordered<_> = exits.collect();
+    while let Some((status, name, restart_command)) = exits.next().await {
         let status = status.map_or_else(|error| error.to_string(), |status| status.to_string());
-        say(&format!("{name} exited ({status}). To restart it, run:\n  {again}"));
+        print_info(&format!("{name} exited ({status}). To restart it, run:\n  {restart_command}"));
     }
     std::future::pending().await
 }
 
 /// Asks all children to end, and waits until they have.
-async fn end(mut children: Vec<Started>) -> Result<(), Failure> {
-    for started in &mut children {
-        drop(started.input.take());
+async fn stop_children(mut children: Vec<ChildProcess>) -> Result<(), CliError> {
+    for process in &mut children {
+        drop(process.stdin.take());
     }
-    let deadline = Instant::now() + ENDS_WITHIN;
-    for Started { name, child, .. } in &mut children {
+    let deadline = Instant::now() + SHUTDOWN_TIMEOUT;
+    for ChildProcess { name, child, .. } in &mut children {
         if timeout_at(deadline, child.wait()).await.is_err() {
-            child.kill().await.map_err(|error| Failure::harness(format!("cannot stop {name}: {error}")))?;
+            child.kill().await.map_err(|error| CliError::internal(format!("cannot stop {name}: {error}")))?;
         }
     }
     Ok(())

@@ -6,53 +6,53 @@ use std::io::{self, Read};
 use std::time::Duration;
 
 /// How often one looks whether another process has ended.
-pub(super) const LOOK: Duration = Duration::from_millis(20);
+pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Ready when the process is asked to stop; with `until_eof` also when standard input ends.
-pub(super) async fn asked(until_eof: bool) {
+pub(super) async fn wait_for_shutdown(until_eof: bool) {
     tokio::select! {
         biased;
-        () = heard(tokio::signal::ctrl_c()) => {}
-        () = terminated() => {}
-        () = input_ended(), if until_eof => {}
+        () = wait_for_signal(tokio::signal::ctrl_c()) => {}
+        () = wait_for_termination() => {}
+        () = wait_for_stdin_eof(), if until_eof => {}
     }
 }
 
 /// A signal that can't be listened for never comes: the process then ends by it at once.
-async fn heard(signal: impl Future<Output = io::Result<()>>) {
+async fn wait_for_signal(signal: impl Future<Output = io::Result<()>>) {
     if signal.await.is_err() {
         pending::<()>().await;
     }
 }
 
 #[cfg(unix)]
-async fn terminated() {
+async fn wait_for_termination() {
     use tokio::signal::unix::{SignalKind, signal};
-    let comes = |kind| async move {
+    let receive = |kind| async move {
         signal(kind)?.recv().await;
         Ok(())
     };
     tokio::select! {
         biased;
-        () = heard(comes(SignalKind::terminate())) => {}
-        () = heard(comes(SignalKind::hangup())) => {}
+        () = wait_for_signal(receive(SignalKind::terminate())) => {}
+        () = wait_for_signal(receive(SignalKind::hangup())) => {}
     }
 }
 
 #[cfg(not(unix))]
-async fn terminated() {
+async fn wait_for_termination() {
     pending::<()>().await;
 }
 
 /// On a thread of its own: a runtime would wait for the end of a read that never ends.
-async fn input_ended() {
-    let (sender, ended) = tokio::sync::oneshot::channel::<()>();
+async fn wait_for_stdin_eof() {
+    let (sender, receiver) = tokio::sync::oneshot::channel::<()>();
     std::thread::spawn(move || {
         let mut input = io::stdin().lock();
-        let mut unread = [0; 64];
-        while input.read(&mut unread).is_ok_and(|length| length > 0) {}
+        let mut buffer = [0; 64];
+        while input.read(&mut buffer).is_ok_and(|length| length > 0) {}
         drop(sender);
     });
     // Dropped unsent: that is the news.
-    let _dropped = ended.await;
+    let _dropped = receiver.await;
 }

@@ -18,15 +18,15 @@ use tokio::time::sleep;
 
 /// What is wrong with the service.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Flaw {
+pub(super) enum ServiceBug {
     /// Nothing any more.
     None,
     /// A read asks the node alone, which may not have heard of the newest write.
     LocalReads,
     /// A write is answered before a majority has it.
-    EarlyAnswers,
+    EarlyAcks,
     /// Nobody is served: whatever was wrong can't be seen.
-    Closed,
+    Unavailable,
 }
 
 /// What changes in the service while its bug is kept.
@@ -59,12 +59,12 @@ macro_rules! after_each_change {
 }
 
 /// A service, and what was changed in it.
-pub(super) type Services = [(Change, System); 11];
+pub(super) type ServiceVersions = [(Change, System); 11];
 
-pub(super) static LOCAL_READS: Services = after_each_change!(Flaw::LocalReads);
-pub(super) static EARLY_ANSWERS: Services = after_each_change!(Flaw::EarlyAnswers);
-pub(super) static MENDED: Services = after_each_change!(Flaw::None);
-pub(super) static CLOSED: Services = after_each_change!(Flaw::Closed);
+pub(super) static LOCAL_READS: ServiceVersions = after_each_change!(ServiceBug::LocalReads);
+pub(super) static EARLY_ACKS: ServiceVersions = after_each_change!(ServiceBug::EarlyAcks);
+pub(super) static FIXED: ServiceVersions = after_each_change!(ServiceBug::None);
+pub(super) static UNAVAILABLE: ServiceVersions = after_each_change!(ServiceBug::Unavailable);
 
 const fn system(process: fn(Node) -> NodeFuture) -> System {
     System {
@@ -81,10 +81,12 @@ pub(super) static WORKLOAD: Workload = read_write(|net, deadline| {
             let number = op.number(0).map(|number| number.to_string());
             let method = if number.is_some() { "PUT" } else { "GET" };
             let request = Request::builder().method(method).uri(format!("/kv/{}", op.key())).header("host", &**node);
-            let answer =
+            let response =
                 http.call(node, request.body(Full::from(number.unwrap_or_default())).expect("it is one")).await?;
-            match answer.status() {
-                StatusCode::OK => Ok(shown(std::str::from_utf8(answer.body()).ok().and_then(|text| text.parse().ok()))),
+            match response.status() {
+                StatusCode::OK => {
+                    Ok(to_history_value(std::str::from_utf8(response.body()).ok().and_then(|text| text.parse().ok())))
+                }
                 StatusCode::NOT_FOUND => Ok(Value::Nil),
                 StatusCode::NO_CONTENT => Ok(op.value()),
                 status => Err(CallError::Lost(status.to_string())),
@@ -104,52 +106,59 @@ struct Entry {
 struct Store {
     node: Node,
     change: Change,
-    flaw: Flaw,
+    bug: ServiceBug,
     entries: Mutex<BTreeMap<String, Entry>>,
     connections: Mutex<BTreeMap<Arc<str>, http::Client>>,
 }
 
-type App = State<Arc<Store>>;
+type AppState = State<Arc<Store>>;
 
-async fn serve(node: Node, change: Change, flaw: Flaw) -> Result<(), NodeError> {
+async fn serve(node: Node, change: Change, bug: ServiceBug) -> Result<(), NodeError> {
     let net = node.net.clone();
     let (entries, connections) = (Mutex::default(), Mutex::default());
-    let store = Arc::new(Store { node, change, flaw, entries, connections });
-    let copies = if change == RenamedRoute { "/v2/copies/{key}" } else { "/copies/{key}" };
-    let router = Router::new().route("/kv/{key}", get(read).put(write)).route(copies, get(copy).post(keep));
+    let store = Arc::new(Store { node, change, bug, entries, connections });
+    let replication_route = if change == RenamedRoute { "/v2/copies/{key}" } else { "/copies/{key}" };
+    let router = Router::new()
+        .route("/kv/{key}", get(handle_read).put(handle_write))
+        .route(replication_route, get(handle_replica_get).post(handle_replica_put));
     http::serve(&net, router.route("/health", post(|| async {})).with_state(store)).await
 }
 
-async fn read(State(store): App, Path(key): Path<String>) -> Result<String, StatusCode> {
-    store.work().await?;
-    let entry = if store.flaw == Flaw::LocalReads { store.own(&key) } else { store.newest(&key).await? };
-    if store.flaw != Flaw::LocalReads {
-        store.spread(&key, &entry).await?;
+async fn handle_read(State(store): AppState, Path(key): Path<String>) -> Result<String, StatusCode> {
+    store.begin_request().await?;
+    let entry =
+        if store.bug == ServiceBug::LocalReads { store.local_entry(&key) } else { store.quorum_read(&key).await? };
+    if store.bug != ServiceBug::LocalReads {
+        store.quorum_write(&key, &entry).await?;
     }
     entry.number.map(|number| number.to_string()).ok_or(StatusCode::NOT_FOUND)
 }
 
-async fn write(State(store): App, Path(key): Path<String>, number: String) -> Result<StatusCode, StatusCode> {
-    store.work().await?;
+async fn handle_write(
+    State(store): AppState,
+    Path(key): Path<String>,
+    number: String,
+) -> Result<StatusCode, StatusCode> {
+    store.begin_request().await?;
     let number = number.parse().map_err(|_| StatusCode::BAD_REQUEST)?;
-    let version = store.newest(&key).await?.version + 1;
+    let version = store.quorum_read(&key).await?.version + 1;
     let entry = Entry { version, node: store.node.id.to_string(), number: Some(number) };
-    if store.flaw == Flaw::EarlyAnswers {
-        store.take(&key, entry.clone());
+    if store.bug == ServiceBug::EarlyAcks {
+        store.merge_entry(&key, entry.clone());
         spawn(async move {
-            let _nobody_waits = store.spread(&key, &entry).await;
+            let _ignored_result = store.quorum_write(&key, &entry).await;
         });
     } else {
-        store.spread(&key, &entry).await?;
+        store.quorum_write(&key, &entry).await?;
     }
     Ok(StatusCode::NO_CONTENT)
 }
 
-async fn copy(State(store): App, Path(key): Path<String>) -> String {
-    serde_json::to_string(&store.own(&key)).expect("it has a JSON form")
+async fn handle_replica_get(State(store): AppState, Path(key): Path<String>) -> String {
+    serde_json::to_string(&store.local_entry(&key)).expect("it has a JSON form")
 }
 
-async fn keep(State(store): App, Path(key): Path<String>, body: String) {
+async fn handle_replica_put(State(store): AppState, Path(key): Path<String>, body: String) {
     let parts: Vec<&str> = body.split(' ').collect();
     let entry = match parts[..] {
         [version, node, number] if store.change == OtherSerialisation => {
@@ -157,70 +166,70 @@ async fn keep(State(store): App, Path(key): Path<String>, body: String) {
         }
         _ => serde_json::from_str(&body).unwrap_or_default(),
     };
-    store.take(&key, entry);
+    store.merge_entry(&key, entry);
 }
 
 impl Store {
-    async fn work(&self) -> Result<(), StatusCode> {
+    async fn begin_request(&self) -> Result<(), StatusCode> {
         match self.change {
             MoreWork => sleep(Duration::from_millis(50)).await,
             LogLine => tracing::info!("a request"),
             _ => {}
         }
-        if self.flaw == Flaw::Closed { Err(StatusCode::SERVICE_UNAVAILABLE) } else { Ok(()) }
+        if self.bug == ServiceBug::Unavailable { Err(StatusCode::SERVICE_UNAVAILABLE) } else { Ok(()) }
     }
 
-    fn own(&self, key: &str) -> Entry {
+    fn local_entry(&self, key: &str) -> Entry {
         self.entries.lock().expect("no holder panics").get(key).cloned().unwrap_or_default()
     }
 
-    fn take(&self, key: &str, entry: Entry) {
+    fn merge_entry(&self, key: &str, entry: Entry) {
         let mut entries = self.entries.lock().expect("no holder panics");
-        let own = entries.entry(key.into()).or_default();
-        *own = entry.max(own.clone());
+        let current = entries.entry(key.into()).or_default();
+        *current = entry.max(current.clone());
     }
 
     /// The newest of what a majority has.
-    async fn newest(&self, key: &str) -> Result<Entry, StatusCode> {
-        let answers = self.majority("GET", key, String::new()).await?;
-        let others = answers.iter().filter_map(|answer| serde_json::from_slice(answer).ok());
-        Ok(others.chain([self.own(key)]).max().unwrap_or_default())
+    async fn quorum_read(&self, key: &str) -> Result<Entry, StatusCode> {
+        let responses = self.call_majority("GET", key, String::new()).await?;
+        let peer_entries = responses.iter().filter_map(|response| serde_json::from_slice(response).ok());
+        Ok(peer_entries.chain([self.local_entry(key)]).max().unwrap_or_default())
     }
 
     /// Has a majority take an entry.
-    async fn spread(&self, key: &str, entry: &Entry) -> Result<(), StatusCode> {
-        self.take(key, entry.clone());
+    async fn quorum_write(&self, key: &str, entry: &Entry) -> Result<(), StatusCode> {
+        self.merge_entry(key, entry.clone());
         let body = match (self.change, entry.number) {
             (OtherSerialisation, Some(number)) => format!("{} {} {number}", entry.version, entry.node),
             _ => serde_json::to_string(entry).expect("it has a JSON form"),
         };
-        self.majority("POST", key, body).await.map(|_| ())
+        self.call_majority("POST", key, body).await.map(|_| ())
     }
 
     /// Asks one peer after another until a majority, with this node, has answered.
-    async fn majority(&self, method: &str, key: &str, body: String) -> Result<Vec<Vec<u8>>, StatusCode> {
+    async fn call_majority(&self, method: &str, key: &str, body: String) -> Result<Vec<Vec<u8>>, StatusCode> {
         let mut peers = self.node.peers.clone();
         if self.change == OtherOrder {
             peers.reverse();
         }
-        let mut answers = Vec::new();
+        let mut responses = Vec::new();
         for peer in &peers {
-            let mut answer = self.ask(peer, method, key, &body).await;
-            if self.change == Retry && answer.is_none() {
-                answer = self.ask(peer, method, key, &body).await;
+            let mut response = self.call_peer(peer, method, key, &body).await;
+            if self.change == Retry && response.is_none() {
+                response = self.call_peer(peer, method, key, &body).await;
             }
-            answers.extend(answer);
-            if answers.len() + 1 >= self.node.majority() {
-                return Ok(answers);
+            responses.extend(response);
+            if responses.len() + 1 >= self.node.majority() {
+                return Ok(responses);
             }
         }
         Err(StatusCode::SERVICE_UNAVAILABLE)
     }
 
-    async fn ask(&self, peer: &Arc<str>, method: &str, key: &str, body: &str) -> Option<Vec<u8>> {
-        let patience = Duration::from_millis(if self.change == OtherTimeout { 120 } else { 200 });
-        let cached = self.connections.lock().expect("no holder panics").remove(peer);
-        let mut client = cached.unwrap_or_else(|| http::Client::new(self.node.net.clone(), patience));
+    async fn call_peer(&self, peer: &Arc<str>, method: &str, key: &str, body: &str) -> Option<Vec<u8>> {
+        let timeout = Duration::from_millis(if self.change == OtherTimeout { 120 } else { 200 });
+        let cached_client = self.connections.lock().expect("no holder panics").remove(peer);
+        let mut client = cached_client.unwrap_or_else(|| http::Client::new(self.node.net.clone(), timeout));
         let request = |method: &str, path: String, body: &str| {
             let request = Request::builder().method(method).uri(path).header("host", &**peer);
             let request = if self.change == Header { request.header("x-request-id", "a1b2c3d4") } else { request };
@@ -230,10 +239,10 @@ impl Store {
             client.call(peer, request("POST", "/health".into(), "")).await.ok()?;
         }
         let version = if self.change == RenamedRoute { "/v2" } else { "" };
-        let answer = client.call(peer, request(method, format!("{version}/copies/{key}"), body)).await.ok()?;
+        let response = client.call(peer, request(method, format!("{version}/copies/{key}"), body)).await.ok()?;
         if self.change == CachedConnections {
             self.connections.lock().expect("no holder panics").insert(peer.clone(), client);
         }
-        answer.status().is_success().then(|| answer.into_body().to_vec())
+        response.status().is_success().then(|| response.into_body().to_vec())
     }
 }

@@ -1,11 +1,11 @@
 //! Faults find the leader and the messages of real programs, and last as long as these need.
 
 use super::Project;
-use crate::program::ended_with;
+use crate::program::run_expecting_exit;
 
 /// Two nodes that send each other a heartbeat every 300 ms, and have a timer of 2.5 s.
-fn beating() -> Project {
-    let beats = "import socket, sys, threading, time
+fn heartbeat_project() -> Project {
+    let heartbeat_code = "import socket, sys, threading, time
 def beat():
     wire = socket.socket(type=socket.SOCK_DGRAM)
     while not time.sleep(0.3):
@@ -13,54 +13,64 @@ def beat():
 threading.Thread(target=beat).start()
 threading.Timer(2.5, print).start()
 ";
-    Project::store("plain", "", "").with("store.py", &format!("{beats}{}", include_str!("store.py")))
+    Project::store_server("plain", "", "")
+        .with_file("store.py", &format!("{heartbeat_code}{}", include_str!("store.py")))
 }
 
 /// Whom a pause of this target hit, as the history has it.
-fn paused(project: Project, target: &str) -> String {
+fn paused_nodes(project: Project, target: &str) -> String {
     let run = project.with_fault(&format!("at = '2s'\nfor = '800ms'\nmid_sync = true\npause = '{target}'")).run(0);
     run.events("info", "pause").map(|event| event["value"].to_string()).collect()
 }
 
 #[test]
-fn the_leader_is_whom_the_nodes_name_and_else_who_acknowledges_writes() {
-    let unasked = paused(Project::store("plain", "", ""), "leader");
-    assert!(unasked.contains("n1"), "{unasked}");
-    let naming =
+fn leader_is_the_reported_node_or_else_the_node_that_acknowledges_writes() {
+    let inferred_leader = paused_nodes(Project::store_server("plain", "", ""), "leader");
+    assert!(inferred_leader.contains("n1"), "{inferred_leader}");
+    let leader_reporting_script =
         include_str!("store.py").replace("(200, \"\", \"\") if ready", "(200, \"10.0.0.2:80\", \"\") if ready");
-    let asked =
-        paused(Project::store("plain", "leader = { get = '/', port = 81 }", "").with("store.py", &naming), "leader");
-    assert!(asked.contains("n2"), "{asked}");
+    let reported_leader = paused_nodes(
+        Project::store_server("plain", "leader = { get = '/', port = 81 }", "")
+            .with_file("store.py", &leader_reporting_script),
+        "leader",
+    );
+    assert!(reported_leader.contains("n2"), "{reported_leader}");
 }
 
 #[test]
 fn a_fault_waits_for_a_message_between_programs() {
-    let hit = paused(beating(), "sender");
-    assert!(hit.contains("n1") || hit.contains("n2"), "{hit}");
+    let targets = paused_nodes(heartbeat_project(), "sender");
+    assert!(targets.contains("n1") || targets.contains("n2"), "{targets}");
 }
 
 #[test]
-fn a_run_without_faults_shows_when_a_server_reacts() {
-    let plan = ended_with(0, &mut beating().netsplit("plan --cluster netsplit.toml --json")).stdout;
+fn fault_free_run_discovers_the_servers_timeouts() {
+    let plan = run_expecting_exit(0, &mut heartbeat_project().netsplit("plan --cluster netsplit.toml --json")).stdout;
     let plan: serde_json::Value = serde_json::from_str(&plan).expect("it is JSON");
     assert_eq!(plan["cluster"]["timeouts"], serde_json::json!(["1s 200ms", "2s 500ms", "3s"]));
 }
 
 #[test]
-fn slow_disks_keep_no_server_from_coming_up() {
-    let syncs = "import os\nfor _ in range(20):\n    os.fsync(os.open('store', os.O_CREAT | os.O_WRONLY))\n";
-    let project = Project::store("plain", "", "").with("store.py", &format!("{syncs}{}", include_str!("store.py")));
-    let disks = "[disks]\nn1 = '200ms'\n[[fault]]\nat = '2s'\nfor = '100ms'\npause = 'n1'";
-    project.with("faults.toml", disks).run(0).says("fsync takes 200 ms on n1");
+fn slow_disks_do_not_prevent_startup() {
+    let fsync_code = "import os\nfor _ in range(20):\n    os.fsync(os.open('store', os.O_CREAT | os.O_WRONLY))\n";
+    let project = Project::store_server("plain", "", "")
+        .with_file("store.py", &format!("{fsync_code}{}", include_str!("store.py")));
+    let schedule = "[disks]\nn1 = '200ms'\n[[fault]]\nat = '2s'\nfor = '100ms'\npause = 'n1'";
+    project.with_file("faults.toml", schedule).run(0).assert_output_contains("fsync takes 200 ms on n1");
 }
 
 #[test]
-fn a_seed_whose_programs_do_not_come_up_ends_the_others_only_if_it_is_the_first() {
-    let fails = "import sys\nif sys.argv[3] == '1':\n    sys.exit('unlucky')\n";
-    let project = Project::store("{seed}", "", "").with("store.py", &format!("{fails}{}", include_str!("store.py")));
+fn startup_failure_skips_the_remaining_seeds_only_on_the_first_seed() {
+    let fail_on_seed_1_code = "import sys\nif sys.argv[3] == '1':\n    sys.exit('unlucky')\n";
+    let project = Project::store_server("{seed}", "", "")
+        .with_file("store.py", &format!("{fail_on_seed_1_code}{}", include_str!("store.py")));
     let run = |seeds: &str| {
-        let size = "--nemesis none --time-limit 1s --clients 2 --rate 40 --jobs 1";
-        ended_with(70, &mut project.netsplit(&format!("run --cluster netsplit.toml {size} --seed {seeds}"))).said()
+        let size_args = "--nemesis none --time-limit 1s --clients 2 --rate 40 --jobs 1";
+        run_expecting_exit(
+            70,
+            &mut project.netsplit(&format!("run --cluster netsplit.toml {size_args} --seed {seeds}")),
+        )
+        .combined_output()
     };
     assert!(run("0..10").contains("10 runs: 9 valid, 1 could not run"), "more than can be in flight");
     assert!(run("1..20").contains(" skipped"), "requests in flight may complete");

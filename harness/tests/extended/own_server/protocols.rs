@@ -1,37 +1,38 @@
 //! Requests in the protocols of Redis and MySQL, against the real servers.
 
-use super::{Project, needs};
+use super::{Project, require_package};
 
 #[test]
-fn clients_ask_a_sentinel_for_the_master() {
-    needs("/usr/bin/redis-server", "redis-server");
-    let file = include_str!("../../../programs/src/cluster/ready_made/redis-sentinel.toml");
-    let run = Project::new(&format!("retry = 'never'\n{file}")).run(0);
-    assert_eq!(run.says("100.0% succeeded").nodes("ok", "add"), ["n1"]);
+fn clients_discover_the_master_through_a_sentinel() {
+    require_package("/usr/bin/redis-server", "redis-server");
+    let config = include_str!("../../../programs/src/cluster/ready_made/redis-sentinel.toml");
+    let run = Project::new(&format!("retry = 'never'\n{config}")).run(0);
+    assert_eq!(run.assert_output_contains("100.0% succeeded").nodes("ok", "add"), ["n1"]);
     assert_eq!(run.nodes("ok", "read"), ["n1", "n2", "n3"]);
 }
 
 #[test]
 fn clients_follow_moved_to_every_master_of_a_redis_cluster() {
-    needs("/usr/bin/redis-server", "redis-server");
-    let file = include_str!("../../../programs/src/cluster/ready_made/redis-cluster.toml");
-    let run = Project::new(&format!("retry = 'redirects'\n{file}")).run(0);
-    assert_eq!(run.says("100.0% succeeded").nodes("ok", "add"), ["n1", "n2", "n3"]);
+    require_package("/usr/bin/redis-server", "redis-server");
+    let config = include_str!("../../../programs/src/cluster/ready_made/redis-cluster.toml");
+    let run = Project::new(&format!("retry = 'redirects'\n{config}")).run(0);
+    assert_eq!(run.assert_output_contains("100.0% succeeded").nodes("ok", "add"), ["n1", "n2", "n3"]);
 }
 
 /// The slot of `k2` is on its way from n1 to n2.
-const MIGRATES: &str = "done && redis-cli -h {n2} cluster setslot 449 importing $(redis-cli -h {n1} cluster myid) &&
+const START_SLOT_MIGRATION: &str =
+    "done && redis-cli -h {n2} cluster setslot 449 importing $(redis-cli -h {n1} cluster myid) &&
     redis-cli -h {n1} cluster setslot 449 migrating $(redis-cli -h {n2} cluster myid) &";
 
 #[test]
-fn clients_follow_ask_while_a_slot_migrates() {
-    needs("/usr/bin/redis-server", "redis-server");
+fn clients_follow_ask_redirects_while_a_slot_migrates() {
+    require_package("/usr/bin/redis-server", "redis-server");
     let project = Project::new(include_str!("../../../programs/src/cluster/ready_made/redis-cluster.toml"));
-    let run = project.changed("done &", MIGRATES).changed("15s", "1s").run(0);
-    assert_eq!(run.says("100.0% succeeded").nodes("ok", "add"), ["n2", "n3"]);
+    let run = project.replace_in_config("done &", START_SLOT_MIGRATION).replace_in_config("15s", "1s").run(0);
+    assert_eq!(run.assert_output_contains("100.0% succeeded").nodes("ok", "add"), ["n2", "n3"]);
 }
 
-const SCRIPT: &str = r#"
+const LUA_SCRIPT_CONFIG: &str = r#"
 nodes = 1
 port = 6379
 command = "redis-server --protected-mode no"
@@ -42,20 +43,26 @@ write.redis = ["EVAL", "redis.call('SET', KEYS[1], {value}) return {value} % 3 >
 
 #[test]
 fn a_script_that_fails_after_its_set_has_an_effect() {
-    needs("/usr/bin/redis-server", "redis-server");
-    let run = Project::new(SCRIPT).run(0);
+    require_package("/usr/bin/redis-server", "redis-server");
+    let run = Project::new(LUA_SCRIPT_CONFIG).run(0);
     assert!(
         run.events("info", "write").any(|write| run.events("ok", "read").any(|read| read["value"] == write["value"]))
     );
 }
 
 #[test]
-fn a_write_that_answers_null_may_have_an_effect() {
-    needs("/usr/bin/redis-server", "redis-server");
-    assert!(Project::new(SCRIPT).changed("redis.call('LPOP', KEYS[1])", "nil").run(0).count("info", "write") > 0);
+fn write_that_returns_null_is_recorded_as_info() {
+    require_package("/usr/bin/redis-server", "redis-server");
+    assert!(
+        Project::new(LUA_SCRIPT_CONFIG)
+            .replace_in_config("redis.call('LPOP', KEYS[1])", "nil")
+            .run(0)
+            .count("info", "write")
+            > 0
+    );
 }
 
-const MARIADB: &str = r#"
+const MARIADB_CONFIG: &str = r#"
 nodes = 1
 port = 3306
 start = "6s"
@@ -79,8 +86,8 @@ append.mysql = "INSERT INTO test.t VALUES ('{key}', {value}) ON DUPLICATE KEY UP
 
 #[test]
 fn mariadb_serves_registers_sets_and_transactions() {
-    needs("/usr/sbin/mariadbd", "mariadb-server");
-    let project = Project::new(MARIADB);
+    require_package("/usr/sbin/mariadbd", "mariadb-server");
+    let project = Project::new(MARIADB_CONFIG);
     assert!(project.run_with(0, "--workload registers").count("ok", "cas") > 0);
     assert!(
         project.run_with(0, "--workload set").count("fail", "add") > 0,

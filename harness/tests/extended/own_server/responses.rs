@@ -2,21 +2,21 @@
 
 use serde_json::Value as Json;
 
-use super::{Project, needs};
+use super::{Project, require_package};
 
-const REGISTERS: &str = "[registers]
+const REGISTER_REQUESTS: &str = "[registers]
 read = { get = '/kv/{key}', headers.Host = 'store.test' }
 write.post = '/kv/{key}/{value}'
 cas = { post = '/kv/{key}/{old}/{value}', refused = [204] }";
 
 fn http_store(style: &str, tables: &str) -> Project {
-    let file = format!("nodes = 1\nstart = '1s'\ncommand = '/usr/bin/python3 -I -S styles.py {style}'\n{tables}");
-    Project::new(&file).with("styles.py", include_str!("styles.py"))
+    let config = format!("nodes = 1\nstart = '1s'\ncommand = '/usr/bin/python3 -I -S styles.py {style}'\n{tables}");
+    Project::new(&config).with_file("styles.py", include_str!("styles.py"))
 }
 
 #[test]
 fn http_registers_with_uncertain_writes_and_compressed_bodies_are_valid() {
-    let run = http_store("plain", REGISTERS).run(0);
+    let run = http_store("plain", REGISTER_REQUESTS).run(0);
     assert_eq!(run.count("fail", "read") + run.count("fail", "write"), 0);
     assert!([("info", "write"), ("ok", "cas"), ("fail", "cas")].iter().all(|(kind, f)| run.count(kind, f) > 0));
 }
@@ -29,40 +29,42 @@ fn http_sets_are_read_as_objects_or_by_membership() {
         ("empty-if-absent", "{ get = '/set/{value}' }"),
     ] {
         let run = http_store(style, &format!("[set]\nadd.post = '/set/{{value}}'\nread = {read}")).run(0);
-        let elements = run.events("ok", "read").last().unwrap()["value"].as_array().unwrap().len();
-        assert!(elements == run.count("invoke", "add") && run.count("info", "add") > 0, "{style}");
+        let element_count = run.events("ok", "read").last().unwrap()["value"].as_array().unwrap().len();
+        assert!(element_count == run.count("invoke", "add") && run.count("info", "add") > 0, "{style}");
     }
 }
 
 #[test]
-fn a_server_whose_final_reads_cannot_be_interpreted_is_not_called_stuck() {
-    http_store("object-when-large", REGISTERS).run(2).says("the final reads could not be interpreted");
+fn uninterpretable_final_reads_are_inconclusive_instead_of_a_recovery_failure() {
+    http_store("object-when-large", REGISTER_REQUESTS)
+        .run(2)
+        .assert_output_contains("the final reads could not be interpreted");
 }
 
 #[test]
-fn oversized_http_responses_are_refused() {
+fn rejects_oversized_http_responses() {
     for (style, first_error) in [("huge-chunks", "exceeds the limit of 16 MiB"), ("huge-header", "head is too large")] {
-        let run = http_store(style, &format!("deadline = '9s'\n{REGISTERS}")).run(2);
+        let run = http_store(style, &format!("deadline = '9s'\n{REGISTER_REQUESTS}")).run(2);
         let errors: Vec<&str> = run.events("fail", "read").filter_map(|read| read["error"].as_str()).collect();
         assert!(errors.iter().any(|error| error.contains(first_error)), "{errors:?}");
         assert!(errors.iter().all(|error| error.contains(first_error) || error.contains("16 MiB")), "{errors:?}");
-        run.says("exceeds the limit of 16 MiB");
+        run.assert_output_contains("exceeds the limit of 16 MiB");
     }
 }
 
 #[test]
-fn a_server_that_crashes_when_its_oversized_response_is_refused_is_not_blamed() {
-    let server = "import socket\nlistener = socket.create_server(('', 80))
+fn server_crash_after_a_rejected_oversized_response_is_not_a_finding() {
+    let server_script = "import socket\nlistener = socket.create_server(('', 80))
 while not (connection := listener.accept()[0]).recv(99): pass
 while True: connection.sendall(b'*1\\r\\n' * 9999)";
     let project = http_store("", "[registers]\nread.redis = 'GET {key}'\nwrite.redis = 'SET {key} {value}'");
-    project.with("styles.py", server).run(2).says("exceeds the limit of 128 levels");
+    project.with_file("styles.py", server_script).run(2).assert_output_contains("exceeds the limit of 128 levels");
 }
 
 #[test]
 fn redis_requests_use_the_password_and_the_database() {
-    needs("/usr/bin/redis-server", "redis-server");
-    let file = r#"nodes = 1
+    require_package("/usr/bin/redis-server", "redis-server");
+    let config = r#"nodes = 1
         port = 6379
         command = "redis-server --requirepass secret"
         password = "secret"
@@ -71,10 +73,10 @@ fn redis_requests_use_the_password_and_the_database() {
         [set]
         add.redis = "ZADD s 0 {value}"
         read.redis = "ZRANK s {value}""#;
-    Project::new(file).run(0).says("100.0% succeeded");
+    Project::new(config).run(0).assert_output_contains("100.0% succeeded");
 }
 
-const POSTGRES: &str = r#"
+const POSTGRES_CONFIG: &str = r#"
 nodes = 1
 port = 5432
 prepare = ["/bin/sh", "-ec", """
@@ -96,12 +98,12 @@ cas.sql = "BEGIN; UPDATE t SET v = '[{value}]' WHERE k = '{key}' AND v = '[{old}
 
 #[test]
 fn postgres_accepts_a_scram_login_and_explicit_transactions() {
-    needs("/usr/lib/postgresql", "postgresql");
-    let run = Project::new(POSTGRES).run(0);
+    require_package("/usr/lib/postgresql", "postgresql");
+    let run = Project::new(POSTGRES_CONFIG).run(0);
     assert!(run.count("ok", "cas") > 0 && run.count("fail", "cas") > 0 && run.count("info", "cas") == 0);
 }
 
-const MARIADB: &str = r#"
+const MARIADB_CONFIG: &str = r#"
 nodes = 1
 port = 3306
 start = "15s"
@@ -124,14 +126,14 @@ cas.mysql = "BEGIN; UPDATE t SET v = IF(v = {old} AND v % 2 = 0, {value}, v) WHE
 
 #[test]
 fn mariadb_accepts_a_password_procedures_and_several_statements() {
-    needs("/usr/sbin/mariadbd", "mariadb-server");
-    let run = Project::new(MARIADB).run(0);
+    require_package("/usr/sbin/mariadbd", "mariadb-server");
+    let run = Project::new(MARIADB_CONFIG).run(0);
     assert!(run.count("ok", "cas") > 0 && run.count("fail", "cas") > 0 && run.count("info", "cas") == 0);
 }
 
 #[test]
 fn the_plan_format_and_not_the_date_decides_whether_redirects_are_followed() {
-    let project = Project::store("plain", "timeouts = []", "");
+    let project = Project::store_server("plain", "timeouts = []", "");
     project.run(0);
     let mut capsule: Json = serde_json::from_str(&project.read("runs/latest/capsule.json")).unwrap();
     capsule["plan"]["cluster"].as_object_mut().unwrap().remove("date").unwrap();
@@ -139,7 +141,7 @@ fn the_plan_format_and_not_the_date_decides_whether_redirects_are_followed() {
         capsule["plan"]["format"] = format.into();
         std::fs::write(project.0.path().join("undated.json"), capsule.to_string()).unwrap();
         let output = project.netsplit("replay undated.json --run-programs").output().unwrap();
-        let printed = String::from_utf8_lossy(&output.stdout);
-        assert!(printed.contains(&format!("verdict  {verdict} ")), "{printed}");
+        let stdout = String::from_utf8_lossy(&output.stdout);
+        assert!(stdout.contains(&format!("verdict  {verdict} ")), "{stdout}");
     }
 }

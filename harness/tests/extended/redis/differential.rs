@@ -4,47 +4,48 @@ use bytes::Bytes;
 use proptest::test_runner::{Config, TestCaseError, TestRunner};
 use proptest::{prop_assert_eq, test_runner};
 
-use super::generate::{SESSIONS, Step, steps};
-use super::twins::{Embedded, Reader, Real, Redis, dump, server};
+use super::backends::{EmbeddedRedis, RealRedis, Redis, ReplyNormalizer, dump, start_server_or_skip};
+use super::generate::{SESSION_COUNT, Step, steps_strategy};
 
 /// As many cases as `PROPTEST_CASES` says; the failing one is printed, shrunk.
-pub(crate) fn runner() -> TestRunner {
+pub(crate) fn proptest_runner() -> TestRunner {
     TestRunner::new(Config { failure_persistence: None, ..Config::default() })
 }
 
-fn compare(steps: &[Step], real: &mut Real) -> Result<(), TestCaseError> {
-    let mut embedded = Embedded::default();
-    let mut readers: [(Reader, Reader); SESSIONS] = Default::default();
+fn compare_replies(steps: &[Step], real: &mut RealRedis) -> Result<(), TestCaseError> {
+    let mut embedded = EmbeddedRedis::default();
+    let mut readers: [(ReplyNormalizer, ReplyNormalizer); SESSION_COUNT] = Default::default();
     for (index, Step { session, request }) in steps.iter().enumerate() {
-        let (ours, theirs) = &mut readers[*session];
-        let ours = ours.read(request, &embedded.ask(*session, request));
-        let theirs = theirs.read(request, &real.ask(*session, request));
-        prop_assert_eq!(ours, theirs, "step {}: {:?}", index, request);
+        let (embedded_side, real_side) = &mut readers[*session];
+        let embedded_side = embedded_side.normalize(request, &embedded.execute(*session, request));
+        let real_side = real_side.normalize(request, &real.execute(*session, request));
+        prop_assert_eq!(embedded_side, real_side, "step {}: {:?}", index, request);
     }
-    for session in 0..SESSIONS {
+    for session in 0..SESSION_COUNT {
         let reset = [Bytes::from("reset")];
-        prop_assert_eq!(embedded.ask(session, &reset), real.ask(session, &reset));
+        prop_assert_eq!(embedded.execute(session, &reset), real.execute(session, &reset));
     }
     prop_assert_eq!(dump(&mut embedded), dump(real));
     Ok(())
 }
 
 #[test]
-fn answers_random_commands_as_a_real_redis_does() {
-    let server = server();
-    let done = runner().run(&steps(60), |steps| compare(&steps, &mut Real::emptied(&server)));
-    done.unwrap_or_else(|failure: test_runner::TestError<_>| panic!("{failure}"));
+fn matches_real_redis_on_random_commands() {
+    let server = start_server_or_skip();
+    let result = proptest_runner()
+        .run(&steps_strategy(60), |steps| compare_replies(&steps, &mut RealRedis::connect_and_flush(&server)));
+    result.unwrap_or_else(|failure: test_runner::TestError<_>| panic!("{failure}"));
 }
 
 /// What chance would seldom draw.
 #[test]
-fn answers_chosen_sequences_as_a_real_redis_does() {
-    let server = server();
-    let long = "y".repeat(150);
-    let unknown = format!("0 nosuch {long} more");
+fn matches_real_redis_on_handwritten_sequences() {
+    let server = start_server_or_skip();
+    let long_argument = "y".repeat(150);
+    let unknown_command = format!("0 nosuch {long_argument} more");
     let many_args = format!("0 nosuch {}", "0123456789 ".repeat(15).trim_end());
     let sequences: &[&[&str]] = &[
-        &[&unknown, &many_args, "0 nosuch", "0 no\\r\\nsuch a\\r\\nb", "0 client no\\nsuch"],
+        &[&unknown_command, &many_args, "0 nosuch", "0 no\\r\\nsuch a\\r\\nb", "0 client no\\nsuch"],
         &["0 client", "0 client setname", "0 client getname x", "0 client setname a\\sb", "0 hello x"],
         &[
             "0 hello",
@@ -82,15 +83,15 @@ fn answers_chosen_sequences_as_a_real_redis_does() {
         &["0 hset h f 9223372036854775807", "0 hincrby h f 1", "0 hincrby n f x", "0 type n"],
     ];
     for sequence in sequences {
-        let steps: Vec<Step> = sequence.iter().map(|line| step(line)).collect();
-        compare(&steps, &mut Real::emptied(&server)).unwrap_or_else(|error| panic!("{error}"));
+        let steps: Vec<Step> = sequence.iter().map(|line| parse_step(line)).collect();
+        compare_replies(&steps, &mut RealRedis::connect_and_flush(&server)).unwrap_or_else(|error| panic!("{error}"));
     }
 }
 
 /// A step as `session command argument …`.
-fn step(line: &str) -> Step {
+fn parse_step(line: &str) -> Step {
     let (session, request) = line.split_once(' ').expect("a session and a command");
-    let unescaped = |word: &str| Bytes::from(word.replace("\\r", "\r").replace("\\n", "\n").replace("\\s", " "));
-    let request = request.split(' ').map(unescaped).collect();
+    let unescape = |word: &str| Bytes::from(word.replace("\\r", "\r").replace("\\n", "\n").replace("\\s", " "));
+    let request = request.split(' ').map(unescape).collect();
     Step { session: session.parse().expect("a session's number"), request }
 }

@@ -13,7 +13,7 @@ pub(crate) struct Step {
 }
 
 /// How many sessions take part.
-pub(crate) const SESSIONS: usize = 2;
+pub(crate) const SESSION_COUNT: usize = 2;
 
 /// Every key that a sequence can name.
 pub(crate) const KEYS: [&str; 6] = ["s", "n", "h", "t", "l", "k"];
@@ -21,7 +21,7 @@ pub(crate) const KEYS: [&str; 6] = ["s", "n", "h", "t", "l", "k"];
 /// Shapes of requests. `$s`, `$n`, `$h`, `$t`, `$l` are keys that mostly hold a string, number,
 /// hash, set or list, `$k` is any key, `$f` a field or member, `$v` a value, `$i` an integer or
 /// something like one, `$o` an option of `SET`.
-const SHAPES: &[&str] = &[
+const REQUEST_TEMPLATES: &[&str] = &[
     "ping",
     "ping $v",
     "echo $v",
@@ -109,7 +109,7 @@ const SHAPES: &[&str] = &[
 ];
 
 /// Drawn more often: a transaction needs several of them in order.
-const TRANSACTIONS: &[&str] =
+const TRANSACTION_TEMPLATES: &[&str] =
     &["multi", "multi", "exec", "exec", "exec", "discard", "watch $k", "watch $s $n", "unwatch"];
 
 const VALUES: &[&str] =
@@ -134,19 +134,19 @@ const INTEGERS: &[&str] = &[
     "",
     "x",
 ];
-const OPTIONS: &[&str] = &["nx", "XX", "get", "GET", "keepttl", "bad"];
+const SET_OPTIONS: &[&str] = &["nx", "XX", "get", "GET", "keepttl", "bad"];
 
-/// A sequence of up to `longest` steps.
-pub(crate) fn steps(longest: usize) -> impl Strategy<Value = Vec<Step>> {
-    vec(step(), 1..longest)
+/// A sequence of up to `max_len` steps.
+pub(crate) fn steps_strategy(max_len: usize) -> impl Strategy<Value = Vec<Step>> {
+    vec(step_strategy(), 1..max_len)
 }
 
-fn step() -> impl Strategy<Value = Step> {
-    let shape = prop_oneof![4 => select(SHAPES), 1 => select(TRANSACTIONS)];
-    let request = shape.prop_flat_map(|shape| shape.split(' ').map(word).collect::<Vec<_>>());
+fn step_strategy() -> impl Strategy<Value = Step> {
+    let template = prop_oneof![4 => select(REQUEST_TEMPLATES), 1 => select(TRANSACTION_TEMPLATES)];
+    let request = template.prop_flat_map(|template| template.split(' ').map(word_strategy).collect::<Vec<_>>());
     // Mostly as drawn; at times an argument is missing, one too many, or the name is in capitals.
-    (0..SESSIONS, request, 0..40_u8).prop_map(|(session, mut request, mishap)| {
-        match mishap {
+    (0..SESSION_COUNT, request, 0..40_u8).prop_map(|(session, mut request, mutation)| {
+        match mutation {
             0 if request.len() > 1 => drop(request.pop()),
             1 => request.push("extra".into()),
             2..10 => request[0] = request[0].to_ascii_uppercase().into(),
@@ -156,22 +156,22 @@ fn step() -> impl Strategy<Value = Step> {
     })
 }
 
-fn word(word: &'static str) -> BoxedStrategy<Bytes> {
-    let usual = match word {
+fn word_strategy(word: &'static str) -> BoxedStrategy<Bytes> {
+    let default_word = match word {
         "$k" => return one_of(&KEYS),
         "$f" => return one_of(&["f", "g", "7", "", "x"]),
         "$v" => return one_of(VALUES),
         "$i" => return one_of(INTEGERS),
-        "$o" => return one_of(OPTIONS),
+        "$o" => return one_of(SET_OPTIONS),
         _ => match word.strip_prefix('$') {
             Some(key) => key,
             None => word,
         },
     };
-    if usual == word {
+    if default_word == word {
         return Just(Bytes::from_static(word.as_bytes())).boxed();
     }
-    prop_oneof![7 => Just(Bytes::from_static(usual.as_bytes())), 1 => one_of(&KEYS)].boxed()
+    prop_oneof![7 => Just(Bytes::from_static(default_word.as_bytes())), 1 => one_of(&KEYS)].boxed()
 }
 
 fn one_of(words: &'static [&'static str]) -> BoxedStrategy<Bytes> {

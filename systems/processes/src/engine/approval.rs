@@ -6,20 +6,20 @@
 use crate::engine::Engine;
 use crate::engine::calls::{Action, Call};
 use crate::engine::poll::is_ready;
-use crate::engine::tasks::{Next, ThreadId, Watched};
+use crate::engine::tasks::{ResumeAction, ThreadId, WatchedFd};
 
 /// The assumption under which the kernel may execute a thread's call.
 #[derive(Debug)]
 pub(crate) enum Approval {
     /// One of these descriptors is ready, so the call does not block.
-    Ready(Vec<Watched>),
+    Ready(Vec<WatchedFd>),
     /// The call closes this descriptor, so the engine must not remember the descriptor.
     Closes(i32),
 }
 
 impl Engine {
     /// Lets the kernel execute a blocking call because one of `watched` is ready.
-    pub(crate) fn approve_ready(&mut self, call: &Call, watched: Vec<Watched>) -> Action {
+    pub(crate) fn approve_ready(&mut self, call: &Call, watched: Vec<WatchedFd>) -> Action {
         self.thread(call.thread).approval = Some(Approval::Ready(watched));
         Action::Kernel
     }
@@ -28,12 +28,14 @@ impl Engine {
     pub(crate) fn confirm_approval(&mut self, id: ThreadId) {
         let thread = self.thread(id);
         match thread.approval.take() {
-            Some(Approval::Ready(watched)) if matches!(thread.next, Next::Resume) && !is_ready(&watched) => {
-                (thread.next, thread.in_long_call) = (Next::HandleAgain, false);
+            Some(Approval::Ready(watched))
+                if matches!(thread.resume_action, ResumeAction::Resume) && !is_ready(&watched) =>
+            {
+                (thread.resume_action, thread.in_long_call) = (ResumeAction::HandleAgain, false);
             }
-            Some(Approval::Closes(number)) => {
+            Some(Approval::Closes(fd)) => {
                 let process = thread.process;
-                self.tasks.processes.get_mut(&process).map(|process| process.descriptors.remove(&number));
+                self.tasks.processes.get_mut(&process).map(|process| process.descriptors.remove(&fd));
             }
             _ => {}
         }

@@ -5,147 +5,154 @@ use nix::libc;
 use syscalls::Sysno as S;
 
 use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, Fault};
-use crate::engine::identity::USER;
+use crate::engine::calls::{Action, Call, CallError};
+use crate::engine::identity::VIRTUAL_UID;
 use crate::engine::siginfo::Siginfo;
-use crate::engine::signals::News;
-use crate::engine::tasks::{After, Next, ProcessId, Thread, ThreadId, Wait};
-use crate::engine::time::usage;
+use crate::engine::signals::ChildStateChange;
+use crate::engine::tasks::{ExitAction, ProcessId, ResumeAction, Thread, ThreadId, Wait};
+use crate::engine::time::encode_rusage;
 
 /// What a thread waits for.
 #[derive(Clone, Copy, Debug)]
-struct Awaited {
-    whom: Whom,
+struct WaitRequest {
+    target: WaitTarget,
     options: i32,
 }
 
 #[derive(Clone, Copy, Debug)]
-enum Whom {
+enum WaitTarget {
     Any,
     Process(i32),
     Group(i32),
 }
 
-impl Awaited {
-    fn means(&self, number: i32, group: i32) -> bool {
-        match self.whom {
-            Whom::Any => true,
-            Whom::Process(meant) => number == meant,
-            Whom::Group(meant) => group == meant,
+impl WaitRequest {
+    fn matches(&self, pid: i32, pgid: i32) -> bool {
+        match self.target {
+            WaitTarget::Any => true,
+            WaitTarget::Process(target_id) => pid == target_id,
+            WaitTarget::Group(target_id) => pgid == target_id,
         }
     }
 }
 
 impl Engine {
     /// The thread waits here until there is something to tell of a child that it means.
-    pub(crate) fn handle_wait(&mut self, call: &Call) -> Result<Action, Fault> {
-        let awaited = self.awaited(call)?;
-        let own = &self.tasks.processes[&call.process];
-        let mut ended = own.ended_children.iter().filter(|(number, child)| awaited.means(**number, child.group));
-        if let Some((&number, child)) = ended.next().filter(|_| awaited.options & libc::WEXITED != 0) {
+    pub(crate) fn handle_wait(&mut self, call: &Call) -> Result<Action, CallError> {
+        let request = self.parse_wait_request(call)?;
+        let parent = &self.tasks.processes[&call.process];
+        let mut zombies =
+            parent.zombie_children.iter().filter(|(child_pid, child)| request.matches(**child_pid, child.group));
+        if let Some((&child_pid, child)) = zombies.next().filter(|_| request.options & libc::WEXITED != 0) {
             // The kernel could take another child than the one that was found.
-            let real = child.pid.as_raw() as u64;
-            self.thread(call.thread).reaps = number;
-            let exact = call.with(|args| match call.number {
-                S::waitid => (args[0], args[1]) = (u64::from(libc::P_PID), real),
-                _ => args[0] = real,
+            let host_pid = child.pid.as_raw() as u64;
+            self.thread(call.thread).reaping_pid = child_pid;
+            let registers = call.with_args(|args| match call.number {
+                S::waitid => (args[0], args[1]) = (u64::from(libc::P_PID), host_pid),
+                _ => args[0] = host_pid,
             });
-            return Ok(Action::Then(exact, After::Follow(waited)));
+            return Ok(Action::KernelThen(registers, ExitAction::Callback(finish_wait)));
         }
-        let mut lives = false;
+        let mut has_live_child = false;
         for (&id, child) in self.tasks.processes.iter().filter(|(_, process)| process.parent == Some(call.process)) {
-            if awaited.means(child.number, child.group) {
-                lives = true;
-                let wanted = |news: &News| match news.code {
-                    libc::CLD_STOPPED => awaited.options & libc::WSTOPPED != 0,
-                    _ => awaited.options & libc::WCONTINUED != 0,
+            if request.matches(child.virtual_pid, child.group) {
+                has_live_child = true;
+                let is_requested = |change: &ChildStateChange| match change.code {
+                    libc::CLD_STOPPED => request.options & libc::WSTOPPED != 0,
+                    _ => request.options & libc::WCONTINUED != 0,
                 };
-                if let Some(news) = child.news.filter(wanted) {
-                    return self.tell_news(call, id, news, awaited.options);
+                if let Some(change) = child.unreported_state_change.filter(is_requested) {
+                    return self.report_child_state_change(call, id, change, request.options);
                 }
             }
         }
-        if !lives && ended.next().is_none() {
+        if !has_live_child && zombies.next().is_none() {
             return Err(Errno::ECHILD.into());
         }
-        if awaited.options & libc::WNOHANG == 0 {
+        if request.options & libc::WNOHANG == 0 {
             return Ok(Action::Wait(Wait::Child, None));
         }
         if call.number == S::waitid && call.args[2] != 0 {
             call.memory().write(call.args[2], &[0; 128])?;
         }
-        Ok(Action::Answer(0))
+        Ok(Action::Return(0))
     }
 
-    fn awaited(&mut self, call: &Call) -> Result<Awaited, Fault> {
-        let own = self.process(call).group;
-        let number = call.int(usize::from(call.number == S::waitid));
-        let whom = match (call.number, call.int(0) as u32) {
-            (S::waitid, libc::P_ALL) => Whom::Any,
-            (S::waitid, libc::P_PID) => Whom::Process(number),
-            (S::waitid, libc::P_PGID) => Whom::Group(if number == 0 { own } else { number }),
-            (S::waitid, libc::P_PIDFD) => Whom::Process(self.number_behind(call, number)?),
+    fn parse_wait_request(&mut self, call: &Call) -> Result<WaitRequest, CallError> {
+        let caller_pgid = self.process(call).group;
+        let id = call.int_arg(usize::from(call.number == S::waitid));
+        let target = match (call.number, call.int_arg(0) as u32) {
+            (S::waitid, libc::P_ALL) => WaitTarget::Any,
+            (S::waitid, libc::P_PID) => WaitTarget::Process(id),
+            (S::waitid, libc::P_PGID) => WaitTarget::Group(if id == 0 { caller_pgid } else { id }),
+            (S::waitid, libc::P_PIDFD) => WaitTarget::Process(self.virtual_pid_from_pidfd(call, id)?),
             (S::waitid, _) => return Err(Errno::EINVAL.into()),
-            _ if number == -1 => Whom::Any,
-            _ if number == 0 => Whom::Group(own),
-            _ if number < 0 => Whom::Group(-number),
-            _ => Whom::Process(number),
+            _ if id == -1 => WaitTarget::Any,
+            _ if id == 0 => WaitTarget::Group(caller_pgid),
+            _ if id < 0 => WaitTarget::Group(-id),
+            _ => WaitTarget::Process(id),
         };
-        let options = if call.number == S::waitid { call.int(3) } else { call.int(2) | libc::WEXITED };
-        Ok(Awaited { whom, options })
+        let options = if call.number == S::waitid { call.int_arg(3) } else { call.int_arg(2) | libc::WEXITED };
+        Ok(WaitRequest { target, options })
     }
 
     /// A child was stopped or goes on.
-    fn tell_news(&mut self, call: &Call, child: ProcessId, news: News, options: i32) -> Result<Action, Fault> {
-        let known = self.tasks.processes.get_mut(&child).expect("the child was looked up above");
+    fn report_child_state_change(
+        &mut self,
+        call: &Call,
+        child: ProcessId,
+        change: ChildStateChange,
+        options: i32,
+    ) -> Result<Action, CallError> {
+        let child_state = self.tasks.processes.get_mut(&child).expect("the child was looked up above");
         if options & libc::WNOWAIT == 0 {
-            known.news = None;
+            child_state.unreported_state_change = None;
         }
-        let number = known.number;
-        let [_, status, information, _, ..] = call.args;
+        let child_pid = child_state.virtual_pid;
+        let [_, wstatus, infop, _, ..] = call.args;
         if call.number == S::waitid {
-            if information != 0 {
-                call.memory().write(information, &Siginfo::of_child(news.code, number, news.status).0)?;
+            if infop != 0 {
+                call.memory().write(infop, &Siginfo::for_child(change.code, child_pid, change.status).0)?;
             }
-            return Ok(Action::Answer(0));
+            return Ok(Action::Return(0));
         }
-        if status != 0 {
-            let wait_status = if news.code == libc::CLD_STOPPED { news.status << 8 | 0x7f } else { 0xffff };
-            call.memory().write(status, &wait_status.to_le_bytes())?;
+        if wstatus != 0 {
+            let wait_status = if change.code == libc::CLD_STOPPED { change.status << 8 | 0x7f } else { 0xffff };
+            call.memory().write(wstatus, &wait_status.to_le_bytes())?;
         }
-        Ok(Action::Answer(i64::from(number)))
+        Ok(Action::Return(i64::from(child_pid)))
     }
 
     /// Those of a process that wait for its children look again.
     pub(crate) fn wake_waiting_parent(&mut self, parent: ProcessId) {
-        let waits = |thread: &Thread| thread.process == parent && matches!(thread.wait, Some(Wait::Child));
-        let waiting: Vec<ThreadId> =
-            self.tasks.threads.iter().filter(|(_, thread)| waits(thread)).map(|(&id, _)| id).collect();
-        for id in waiting {
-            self.wake(id, Next::HandleAgain);
+        let is_waiting = |thread: &Thread| thread.process == parent && matches!(thread.wait, Some(Wait::Child));
+        let waiters: Vec<ThreadId> =
+            self.tasks.threads.iter().filter(|(_, thread)| is_waiting(thread)).map(|(&id, _)| id).collect();
+        for id in waiters {
+            self.wake(id, ResumeAction::HandleAgain);
         }
     }
 }
 
 /// The kernel reported a child that has ended: the program gets the number that it knows.
-fn waited(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, Fault> {
+fn finish_wait(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, CallError> {
     if result < 0 {
         return Ok(result);
     }
-    let waitid = call.number == S::waitid;
-    let number = engine.tasks.threads[&call.thread].reaps;
-    let children = &mut engine.process(call).ended_children;
-    let Some(&child) = children.get(&number) else { return Ok(result) };
-    if !waitid || call.int(3) & libc::WNOWAIT == 0 {
-        children.remove(&number);
-        engine.process(call).used_by_children += child.used;
+    let is_waitid = call.number == S::waitid;
+    let child_pid = engine.tasks.threads[&call.thread].reaping_pid;
+    let children = &mut engine.process(call).zombie_children;
+    let Some(&child) = children.get(&child_pid) else { return Ok(result) };
+    if !is_waitid || call.int_arg(3) & libc::WNOWAIT == 0 {
+        children.remove(&child_pid);
+        engine.process(call).children_cpu_time += child.cpu_time;
     }
-    let (information, used) = if waitid { (call.args[2], call.args[4]) } else { (0, call.args[3]) };
-    if used != 0 {
-        call.memory().write_words(used, &usage(child.used))?;
+    let (infop, rusage) = if is_waitid { (call.args[2], call.args[4]) } else { (0, call.args[3]) };
+    if rusage != 0 {
+        call.memory().write_words(rusage, &encode_rusage(child.cpu_time))?;
     }
-    if information != 0 {
-        call.memory().write(information + 16, &[number.to_le_bytes(), USER.to_le_bytes()].concat())?;
+    if infop != 0 {
+        call.memory().write(infop + 16, &[child_pid.to_le_bytes(), VIRTUAL_UID.to_le_bytes()].concat())?;
     }
-    Ok(if waitid { result } else { i64::from(number) })
+    Ok(if is_waitid { result } else { i64::from(child_pid) })
 }

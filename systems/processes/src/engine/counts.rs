@@ -8,7 +8,7 @@ use crate::program::NodeId;
 
 impl Engine {
     pub(crate) fn count_call(&mut self, call: &Call) {
-        let counts = &mut self.node(call).counts;
+        let counts = &mut self.node(call).call_counts;
         let number = call.number.id() as usize;
         if counts.len() <= number {
             counts.resize(number + 1, 0);
@@ -18,10 +18,10 @@ impl Engine {
 
     /// What a node's programs have called since this was last asked, the most frequent first. What the kernel does alone is not counted.
     pub fn take_calls(&mut self, node: NodeId) -> Vec<(&'static str, u64)> {
-        let counts = std::mem::take(&mut self.nodes[node.0].counts);
-        let named = counts.into_iter().enumerate().filter(|&(_, count)| count > 0);
+        let counts = std::mem::take(&mut self.nodes[node.0].call_counts);
+        let nonzero_counts = counts.into_iter().enumerate().filter(|&(_, count)| count > 0);
         let mut calls: Vec<(&str, u64)> =
-            named.filter_map(|(number, count)| Some((S::new(number)?.name(), count))).collect();
+            nonzero_counts.filter_map(|(number, count)| Some((S::new(number)?.name(), count))).collect();
         calls.sort_by_key(|&(name, count)| (std::cmp::Reverse(count), name));
         calls
     }

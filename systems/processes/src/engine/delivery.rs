@@ -13,7 +13,7 @@ use syscalls::Sysno as S;
 use crate::engine::Engine;
 use crate::engine::memory::Memory;
 use crate::engine::processor;
-use crate::engine::tasks::{Next, ProcessId, Thread, ThreadId, Wait};
+use crate::engine::tasks::{ProcessId, ResumeAction, Thread, ThreadId, Wait};
 
 /// How the kernel goes on after a call that a signal interrupted: it makes the call again if the handler was set with `SA_RESTART`, if
 /// there is no handler, or in any case. Programs never see these.
@@ -23,32 +23,32 @@ const ERESTARTNOINTR: i64 = 513;
 
 /// What the kernel tells of a thread's signals.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Signals {
+pub(crate) struct SignalStatus {
     /// Those that were sent to this thread, and to its process.
-    own: u64,
-    shared: u64,
+    thread_pending: u64,
+    process_pending: u64,
     blocked: u64,
     ignored: u64,
     pub(crate) caught: u64,
-    pub(crate) dead: bool,
+    pub(crate) is_dead: bool,
 }
 
 /// Signals that do nothing where no handler is set: SIGCHLD, SIGCONT, SIGURG and SIGWINCH.
-const HARMLESS: u64 = 1 << 16 | 1 << 17 | 1 << 22 | 1 << 27;
+const IGNORED_BY_DEFAULT: u64 = 1 << 16 | 1 << 17 | 1 << 22 | 1 << 27;
 
-impl Signals {
+impl SignalStatus {
     /// None if the thread is gone.
-    pub(crate) fn of(tid: Pid) -> Option<Signals> {
+    pub(crate) fn read(tid: Pid) -> Option<SignalStatus> {
         let text = fs::read_to_string(format!("/proc/{tid}/status")).ok()?;
-        let mut signals = Signals::default();
+        let mut signals = SignalStatus::default();
         for line in text.lines() {
             let Some((name, value)) = line.split_once(":\t") else { continue };
             let mask = || u64::from_str_radix(value, 16).unwrap_or_default();
             match name {
-                "State" => signals.dead = value.starts_with(['Z', 'X']),
+                "State" => signals.is_dead = value.starts_with(['Z', 'X']),
                 // The watchdog stops threads by this signal, and no program gets it.
-                "SigPnd" => signals.own = mask() & !bit(libc::SIGSTOP),
-                "ShdPnd" => signals.shared = mask(),
+                "SigPnd" => signals.thread_pending = mask() & !signal_bit(libc::SIGSTOP),
+                "ShdPnd" => signals.process_pending = mask(),
                 "SigBlk" => signals.blocked = mask(),
                 "SigIgn" => signals.ignored = mask(),
                 "SigCgt" => signals.caught = mask(),
@@ -59,31 +59,31 @@ impl Signals {
     }
 
     pub(crate) fn pending(&self) -> u64 {
-        self.own | self.shared
+        self.thread_pending | self.process_pending
     }
 
     /// Those that do something when they come.
-    fn acting(&self) -> u64 {
-        self.caught | !(self.ignored | HARMLESS)
+    fn effective_mask(&self) -> u64 {
+        self.caught | !(self.ignored | IGNORED_BY_DEFAULT)
     }
 
     pub(crate) fn ignores(&self, signal: i32) -> bool {
-        self.ignored & bit(signal) != 0
+        self.ignored & signal_bit(signal) != 0
     }
 
     /// Whether this one ends the process.
-    pub(crate) fn kills(&self, signal: i32) -> bool {
-        self.acting() & !self.caught & bit(signal) != 0
+    pub(crate) fn is_fatal(&self, signal: i32) -> bool {
+        self.effective_mask() & !self.caught & signal_bit(signal) != 0
     }
 
     /// Whether one of them interrupts the thread, with the signals blocked that `mask` says if it says.
-    pub(crate) fn interrupt(&self, mask: Option<u64>) -> bool {
-        self.pending() & self.acting() & !mask.unwrap_or(self.blocked) != 0
+    pub(crate) fn would_interrupt(&self, mask: Option<u64>) -> bool {
+        self.pending() & self.effective_mask() & !mask.unwrap_or(self.blocked) != 0
     }
 }
 
 /// The place of a signal in a mask.
-pub(crate) fn bit(signal: i32) -> u64 {
+pub(crate) fn signal_bit(signal: i32) -> u64 {
     1_u64.checked_shl((signal - 1) as u32).unwrap_or_default()
 }
 
@@ -92,25 +92,26 @@ impl Engine {
     pub(crate) fn deliver_signals(&mut self) {
         for process in self.signals.take_marked() {
             if self.tasks.processes.contains_key(&process) {
-                self.find_takers(process);
-                self.ring_signal_descriptors(process);
+                self.choose_signal_recipients(process);
+                self.notify_signalfds(process);
             }
         }
     }
 
-    fn find_takers(&mut self, process: ProcessId) {
+    fn choose_signal_recipients(&mut self, process: ProcessId) {
         let threads: Vec<ThreadId> =
             self.tasks.threads.iter().filter(|(_, thread)| thread.process == process).map(|(&id, _)| id).collect();
-        let (mut found, mut pending) = (0, 0);
+        let (mut assigned_mask, mut pending) = (0, 0);
         for id in threads {
             let thread = &self.tasks.threads[&id];
-            let Some(signals) = Signals::of(thread.tid) else { continue };
+            let Some(signals) = SignalStatus::read(thread.tid) else { continue };
             pending |= signals.pending();
-            let open = thread.awaited | signals.acting() & !thread.mask.unwrap_or(signals.blocked);
-            let takes = (signals.own | signals.shared & !found) & open;
-            if takes != 0 {
-                found |= takes;
-                self.interrupt(id, takes);
+            let deliverable_mask =
+                thread.awaited_signals | signals.effective_mask() & !thread.wait_sigmask.unwrap_or(signals.blocked);
+            let received_mask = (signals.thread_pending | signals.process_pending & !assigned_mask) & deliverable_mask;
+            if received_mask != 0 {
+                assigned_mask |= received_mask;
+                self.interrupt_wait(id, received_mask);
                 self.run_queue.prioritize(id);
             }
         }
@@ -118,51 +119,51 @@ impl Engine {
     }
 
     /// Ends the wait of a thread that takes these signals.
-    fn interrupt(&mut self, id: ThreadId, takes: u64) {
+    fn interrupt_wait(&mut self, id: ThreadId, received_mask: u64) {
         let thread = self.thread(id);
         thread.has_signal = true;
         let next = match thread.wait {
             // A disk finishes what it has begun.
-            None | Some(Wait::Borrower(_) | Wait::Disk) => return,
+            None | Some(Wait::VforkChild(_) | Wait::Disk) => return,
             // It is at no call.
-            Some(Wait::Spin | Wait::Retry) => Next::Resume,
-            _ if thread.partial.is_some() => {
-                Next::Answer(thread.partial.take().map_or(0, |partial| partial.done as i64))
+            Some(Wait::Spin | Wait::Retry) => ResumeAction::Resume,
+            _ if thread.partial_transfer.is_some() => {
+                ResumeAction::Return(thread.partial_transfer.take().map_or(0, |partial| partial.done as i64))
             }
-            Some(Wait::HeldBack) => Next::Interrupted(ERESTARTNOINTR),
+            Some(Wait::Throttled) => ResumeAction::Interrupted(ERESTARTNOINTR),
             // sigtimedwait
-            Some(Wait::Signal) if thread.awaited & takes != 0 => Next::HandleAgain,
+            Some(Wait::Signal) if thread.awaited_signals & received_mask != 0 => ResumeAction::HandleAgain,
             // The kernel finds the signal with the mask that the call sets.
-            _ if thread.mask.is_some() => Next::Resume,
-            _ => Next::Interrupted(restart(thread)),
+            _ if thread.wait_sigmask.is_some() => ResumeAction::Resume,
+            _ => ResumeAction::Interrupted(restart_code(thread)),
         };
         if matches!(thread.wait, Some(Wait::Sleep)) {
-            self.tell_rest(id);
+            self.write_remaining_sleep(id);
         }
         self.wake(id, next);
-        self.thread(id).waited_until = None;
+        self.thread(id).previous_deadline = None;
     }
 
     /// Tells a sleeper that is interrupted how long it would have slept on.
-    fn tell_rest(&self, id: ThreadId) {
-        let Thread { tid, deadline, entry, .. } = &self.tasks.threads[&id];
-        let (number, args) = processor::call(entry);
-        let address = match S::new(number as usize) {
+    fn write_remaining_sleep(&self, id: ThreadId) {
+        let Thread { tid, deadline, entry_registers: entry, .. } = &self.tasks.threads[&id];
+        let (number, args) = processor::decode_syscall(entry);
+        let rem = match S::new(number as usize) {
             Some(S::nanosleep) => args[1],
             Some(S::clock_nanosleep) if args[1] & libc::TIMER_ABSTIME as u64 == 0 => args[3],
             _ => 0,
         };
-        let rest = deadline.unwrap_or_default().saturating_sub(self.time.now());
-        if address != 0 {
+        let remaining = deadline.unwrap_or_default().saturating_sub(self.time.now());
+        if rem != 0 {
             // A program that gave a wrong address finds nothing there.
-            let _ = Memory(*tid).write_timespec(address, rest);
+            let _ = Memory(*tid).write_timespec(rem, remaining);
         }
     }
 }
 
 /// How the call goes on in which this thread waits: see `signal(7)`.
-fn restart(thread: &Thread) -> i64 {
-    match S::new(processor::call(&thread.entry).0 as usize) {
+fn restart_code(thread: &Thread) -> i64 {
+    match S::new(processor::decode_syscall(&thread.entry_registers).0 as usize) {
         Some(S::epoll_wait | S::epoll_pwait | S::epoll_pwait2 | S::rt_sigtimedwait | S::connect) => Errno::EINTR as i64,
         Some(S::pause | S::poll | S::ppoll | S::select | S::pselect6) => ERESTARTNOHAND,
         _ if thread.deadline.is_some() => ERESTARTNOHAND,

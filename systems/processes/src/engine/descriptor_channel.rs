@@ -14,7 +14,7 @@ use crate::error::Error;
 pub(crate) struct DescriptorChannel {
     // Each message is received before any thread runs again, so all programs can share one socket pair.
     receiver: OwnedFd,
-    // Every program inherits this socket as `sys::LINE_FD`.
+    // Every program inherits this socket as `sys::CHANNEL_FD`.
     sender: OwnedFd,
     // The read end of a pipe whose write end is closed, so `poll` always reports `POLLHUP`.
     always_ready: Rc<OwnedFd>,

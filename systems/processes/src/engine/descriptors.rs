@@ -16,9 +16,9 @@ use nix::libc;
 use nix::unistd::{Pid, Whence, lseek};
 
 use crate::engine::Engine;
-use crate::engine::calls::{Call, Fault};
+use crate::engine::calls::{Call, CallError};
 use crate::engine::processor;
-use crate::engine::sys::{self, LINE_FD, Until};
+use crate::engine::sys::{self, CHANNEL_FD, ResumeMode};
 use crate::error::Error;
 
 #[derive(Clone, Debug)]
@@ -31,15 +31,15 @@ pub(crate) struct Descriptor {
     pub(crate) event_id: Option<u32>,
     pub(crate) copy: Option<Rc<OwnedFd>>,
     /// How often the program wrote to it, if it is a file.
-    pub(crate) writes: u32,
+    pub(crate) write_count: u32,
     /// Reading, and writing if it is no file, needs no look of the engine.
-    pub(crate) direct: bool,
+    pub(crate) allows_direct: bool,
 }
 
 /// A process's descriptors by their numbers, and whether any of them may have changed.
 #[derive(Debug, Default)]
 pub(crate) struct Descriptors {
-    known: BTreeMap<i32, Descriptor>,
+    entries: BTreeMap<i32, Descriptor>,
     changed: bool,
 }
 
@@ -54,14 +54,14 @@ impl Deref for Descriptors {
     type Target = BTreeMap<i32, Descriptor>;
 
     fn deref(&self) -> &Self::Target {
-        &self.known
+        &self.entries
     }
 }
 
 impl DerefMut for Descriptors {
     fn deref_mut(&mut self) -> &mut Self::Target {
         self.changed = true;
-        &mut self.known
+        &mut self.entries
     }
 }
 
@@ -81,98 +81,102 @@ pub(crate) enum Kind {
 
 impl Engine {
     /// What the descriptor is.
-    pub(crate) fn descriptor(&mut self, call: &Call, number: i32) -> Result<Descriptor, Errno> {
-        if let Some(known) = self.process(call).descriptors.get(&number) {
-            return Ok(known.clone());
+    pub(crate) fn descriptor(&mut self, call: &Call, fd: i32) -> Result<Descriptor, Errno> {
+        if let Some(cached) = self.process(call).descriptors.get(&fd) {
+            return Ok(cached.clone());
         }
-        let found = fs::metadata(format!("/proc/{}/fd/{number}", call.tid)).map_err(|_| Errno::EBADF)?;
-        let (inode, device) = (found.ino(), found.rdev());
-        let output = self.node(call).talk.as_ref().map(|talk| talk.output_inode);
-        let kind = match found.file_type() {
-            file if file.is_file() || file.is_dir() => Kind::File,
-            file if file.is_socket() => Kind::Socket,
-            file if file.is_fifo() && Some(inode) == output => Kind::Output,
-            file if file.is_fifo() => Kind::Pipe,
-            file if file.is_char_device() && (device == libc::makedev(1, 8) || device == libc::makedev(1, 9)) => {
+        let metadata = fs::metadata(format!("/proc/{}/fd/{fd}", call.tid)).map_err(|_| Errno::EBADF)?;
+        let (inode, device) = (metadata.ino(), metadata.rdev());
+        let output_inode = self.node(call).talk.as_ref().map(|talk| talk.output_inode);
+        let kind = match metadata.file_type() {
+            file_type if file_type.is_file() || file_type.is_dir() => Kind::File,
+            file_type if file_type.is_socket() => Kind::Socket,
+            file_type if file_type.is_fifo() && Some(inode) == output_inode => Kind::Output,
+            file_type if file_type.is_fifo() => Kind::Pipe,
+            file_type
+                if file_type.is_char_device() && (device == libc::makedev(1, 8) || device == libc::makedev(1, 9)) =>
+            {
                 Kind::Random
             }
             _ => Kind::Other,
         };
-        let waits = matches!(kind, Kind::Socket | Kind::Pipe | Kind::Other);
-        let information = waits.then(|| information(call, number, None)).transpose()?;
-        let nonblocking = information.as_ref().is_none_or(|information| information.flags & libc::O_NONBLOCK != 0);
-        let event_id = information.and_then(|information| information.event_id);
-        let descriptor = Descriptor { kind, inode, nonblocking, event_id, copy: None, writes: 0, direct: false };
-        self.process(call).descriptors.insert(number, descriptor.clone());
+        let can_block = matches!(kind, Kind::Socket | Kind::Pipe | Kind::Other);
+        let fd_info = can_block.then(|| query_fd_info(call, fd, None)).transpose()?;
+        let nonblocking = fd_info.as_ref().is_none_or(|fd_info| fd_info.flags & libc::O_NONBLOCK != 0);
+        let event_id = fd_info.and_then(|fd_info| fd_info.event_id);
+        let descriptor =
+            Descriptor { kind, inode, nonblocking, event_id, copy: None, write_count: 0, allows_direct: false };
+        self.process(call).descriptors.insert(fd, descriptor.clone());
         Ok(descriptor)
     }
 
     /// The engine's own copy of it.
-    pub(crate) fn copy(&mut self, call: &Call, number: i32) -> Result<Rc<OwnedFd>, Fault> {
-        if let Some(copy) = self.descriptor(call, number)?.copy {
+    pub(crate) fn copy_descriptor(&mut self, call: &Call, fd: i32) -> Result<Rc<OwnedFd>, CallError> {
+        if let Some(copy) = self.descriptor(call, fd)?.copy {
             return Ok(copy);
         }
-        let copy = Rc::new(self.send_copy(call, number)?);
-        if let Some(known) = self.process(call).descriptors.get_mut(&number) {
-            known.copy = Some(copy.clone());
+        let copy = Rc::new(self.fetch_copy(call, fd)?);
+        if let Some(cached) = self.process(call).descriptors.get_mut(&fd) {
+            cached.copy = Some(copy.clone());
         }
         Ok(copy)
     }
 
     /// The copy of a file's descriptor, if there is one or it pays to have one: to ask a copy is faster than to ask `/proc`.
-    pub(crate) fn copy_of_file(&mut self, call: &Call, number: i32) -> Result<Option<Rc<OwnedFd>>, Fault> {
-        const PAYS: u32 = 8;
-        let mut known = self.descriptor(call, number)?;
-        if let Some(known) = self.process(call).descriptors.get_mut(&number) {
-            known.writes += 1;
+    pub(crate) fn copy_if_written_often(&mut self, call: &Call, fd: i32) -> Result<Option<Rc<OwnedFd>>, CallError> {
+        const MIN_WRITES_FOR_COPY: u32 = 8;
+        let mut descriptor = self.descriptor(call, fd)?;
+        if let Some(descriptor) = self.process(call).descriptors.get_mut(&fd) {
+            descriptor.write_count += 1;
         }
-        if known.copy.is_none() && known.writes >= PAYS {
-            known.copy = Some(self.copy(call, number)?);
+        if descriptor.copy.is_none() && descriptor.write_count >= MIN_WRITES_FOR_COPY {
+            descriptor.copy = Some(self.copy_descriptor(call, fd)?);
         }
-        Ok(known.copy)
+        Ok(descriptor.copy)
     }
 
-    fn send_copy(&mut self, call: &Call, number: i32) -> Result<OwnedFd, Fault> {
+    fn fetch_copy(&mut self, call: &Call, fd: i32) -> Result<OwnedFd, CallError> {
         // a `msghdr`, its one `iovec`, a byte to send, and the control message with the descriptor
-        let note = crate::engine::processor::PAGE + 256;
-        let header = [0, 0, note + 56, 1, note + 80, 24, 0];
-        let data = [note + 72, 1, 0];
-        let control = [20, (libc::SOL_SOCKET as u64) | (libc::SCM_RIGHTS as u64) << 32, number as u64];
+        let scratch_address = crate::engine::processor::CLOCK_PAGE_ADDRESS + 256;
+        let header = [0, 0, scratch_address + 56, 1, scratch_address + 80, 24, 0];
+        let data = [scratch_address + 72, 1, 0];
+        let control = [20, (libc::SOL_SOCKET as u64) | (libc::SCM_RIGHTS as u64) << 32, fd as u64];
         let message: Vec<u8> = header.iter().chain(&data).chain(&control).flat_map(|word| word.to_le_bytes()).collect();
-        let address = self.node(call).clock.note(&message);
-        debug_assert_eq!(address, note);
+        let address = self.node(call).clock.write_scratch(&message);
+        debug_assert_eq!(address, scratch_address);
         let flags = (libc::MSG_DONTWAIT | libc::MSG_NOSIGNAL) as u64;
-        let sent = self.call_first(call, libc::SYS_sendmsg as u64, [LINE_FD as u64, address, flags, 0, 0, 0])?;
-        if sent < 0 {
-            return Err(Errno::from_raw(-sent as i32).into());
+        let result =
+            self.inject_syscall(call, libc::SYS_sendmsg as u64, [CHANNEL_FD as u64, address, flags, 0, 0, 0])?;
+        if result < 0 {
+            return Err(Errno::from_raw(-result as i32).into());
         }
         self.descriptor_channel.receive()?.ok_or_else(|| Errno::EMFILE.into())
     }
 
     /// Makes the thread, which stands at the entry of a system call, do another one first.
-    pub(crate) fn call_first(&mut self, call: &Call, number: u64, arguments: [u64; 6]) -> Result<i64, Fault> {
-        let trouble = || Error::system("injecting a system call into a program");
-        let set = |registers| nix::sys::ptrace::setregs(call.tid, registers).map_err(trouble());
-        set(processor::replaced(&call.entry, number, arguments))?;
-        self.run_through(call, Until::CallEnds, sys::Stop::CallEnds)?;
-        let result = nix::sys::ptrace::getregs(call.tid).map_err(trouble())?.rax as i64;
-        set(processor::again(&call.entry))?;
-        self.run_through(call, Until::Stop, sys::Stop::Event(libc::PTRACE_EVENT_SECCOMP))?;
-        set(call.entry)?;
-        self.send_postponed(call);
+    pub(crate) fn inject_syscall(&mut self, call: &Call, number: u64, arguments: [u64; 6]) -> Result<i64, CallError> {
+        let map_error = || Error::system("injecting a system call into a program");
+        let set_registers = |registers| nix::sys::ptrace::setregs(call.tid, registers).map_err(map_error());
+        set_registers(processor::replace_syscall(&call.entry, number, arguments))?;
+        self.run_until_stop(call, ResumeMode::UntilSyscallExit, sys::Stop::SyscallExit)?;
+        let result = nix::sys::ptrace::getregs(call.tid).map_err(map_error())?.rax as i64;
+        set_registers(processor::repeat_syscall(&call.entry))?;
+        self.run_until_stop(call, ResumeMode::Continue, sys::Stop::Event(libc::PTRACE_EVENT_SECCOMP))?;
+        set_registers(call.entry)?;
+        self.resend_postponed_signals(call);
         Ok(result)
     }
 
-    fn run_through(&mut self, call: &Call, until: Until, wanted: sys::Stop) -> Result<(), Fault> {
-        sys::run(call.tid, until, 0).map_err(Error::system("injecting a system call into a program"))?;
+    fn run_until_stop(&mut self, call: &Call, until: ResumeMode, expected_stop: sys::Stop) -> Result<(), CallError> {
+        sys::resume(call.tid, until, 0).map_err(Error::system("injecting a system call into a program"))?;
         loop {
             let (_, stop) = sys::wait(Some(call.tid)).map_err(Error::system("waiting for a program"))?;
             match stop {
-                stop if stop == wanted => return Ok(()),
+                stop if stop == expected_stop => return Ok(()),
                 // It is sent again when this is done.
                 sys::Stop::Signal(_) => {
-                    self.postpone(call);
-                    sys::run(call.tid, until, 0).map_err(Error::system("injecting a system call into a program"))?;
+                    self.postpone_signal(call);
+                    sys::resume(call.tid, until, 0).map_err(Error::system("injecting a system call into a program"))?;
                 }
                 _ => return Err(self.died_in_call(call)),
             }
@@ -181,27 +185,27 @@ impl Engine {
 }
 
 /// What the kernel tells of an open descriptor.
-pub(crate) struct Information {
+pub(crate) struct FdInfo {
     pub(crate) flags: i32,
     pub(crate) position: u64,
     pub(crate) event_id: Option<u32>,
 }
 
 /// What the kernel tells of a descriptor: a copy of it spares the way through `/proc`.
-pub(crate) fn information(call: &Call, number: i32, copy: Option<&OwnedFd>) -> Result<Information, Errno> {
+pub(crate) fn query_fd_info(call: &Call, fd: i32, copy: Option<&OwnedFd>) -> Result<FdInfo, Errno> {
     if let Some(copy) = copy {
         let position = lseek(copy, 0, Whence::SeekCur).map_or(0, |position| position as u64);
-        return Ok(Information { flags: fcntl(copy, FcntlArg::F_GETFL)?, position, event_id: None });
+        return Ok(FdInfo { flags: fcntl(copy, FcntlArg::F_GETFL)?, position, event_id: None });
     }
-    read_fdinfo(call.tid, number)
+    read_fdinfo(call.tid, fd)
 }
 
 /// Reads `/proc/<tid>/fdinfo/<number>`.
-pub(crate) fn read_fdinfo(tid: Pid, number: i32) -> Result<Information, Errno> {
-    let text = fs::read_to_string(format!("/proc/{tid}/fdinfo/{number}")).map_err(|_| Errno::EBADF)?;
+pub(crate) fn read_fdinfo(tid: Pid, fd: i32) -> Result<FdInfo, Errno> {
+    let text = fs::read_to_string(format!("/proc/{tid}/fdinfo/{fd}")).map_err(|_| Errno::EBADF)?;
     let field = |name| text.lines().find_map(|line| line.strip_prefix(name)).unwrap_or_default().trim();
     let flags = i32::from_str_radix(field("flags:"), 8).unwrap_or_default();
-    Ok(Information {
+    Ok(FdInfo {
         flags,
         position: field("pos:").parse().unwrap_or_default(),
         event_id: field("eventfd-id:").parse().ok(),

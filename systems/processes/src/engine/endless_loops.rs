@@ -14,7 +14,7 @@ use nix::unistd::Pid;
 
 use crate::engine::memory::Memory;
 use crate::engine::processor::Registers;
-use crate::engine::sys::{self, Stop, Until};
+use crate::engine::sys::{self, ResumeMode, Stop};
 use crate::engine::taint::{Step, Taint};
 
 /// The proof gives up after this many instructions.
@@ -65,9 +65,9 @@ pub(crate) fn prove_endless(tid: Pid, start: Registers) -> Result<EndlessLoop, U
     let mut explorer = Explorer { tid, start, undo_log: Vec::new(), steps_left: MAX_STEPS, factory };
     let mut taint = Taint::default();
     let result = loop {
-        let assumed = taint.clone();
+        let assumed_taint = taint.clone();
         match explorer.explore(&mut taint) {
-            Ok(_) if taint != assumed => {}
+            Ok(_) if taint != assumed_taint => {}
             result => break result,
         }
     };
@@ -81,7 +81,7 @@ impl Explorer {
     /// Executes every path of one round under the assumption `taint`, and taints the values that the paths change.
     fn explore(&mut self, taint: &mut Taint) -> Result<EndlessLoop, Unproven> {
         let mut pending = vec![Path { registers: self.start, taint: taint.clone(), points: Vec::new(), writes: 0 }];
-        let (mut common, mut inputs) = (None::<BTreeSet<Point>>, BTreeSet::new());
+        let (mut common_points, mut inputs) = (None::<BTreeSet<Point>>, BTreeSet::new());
         while let Some(mut path) = pending.pop() {
             self.undo(path.writes);
             while path.points.is_empty() || point(&path.registers) != point(&self.start) {
@@ -90,11 +90,13 @@ impl Explorer {
             taint.merge(&path.taint);
             taint.add_changed_registers(&self.start, &path.registers);
             taint.add_bytes(self.changed_bytes());
-            let once = visited_once(path.points);
-            common = Some(common.map_or_else(|| once.clone(), |common| &common & &once));
+            let unique_points = visited_once(path.points);
+            common_points = Some(
+                common_points.map_or_else(|| unique_points.clone(), |common_points| &common_points & &unique_points),
+            );
         }
         inputs.retain(|&(address, size)| !taint.has_memory(address, size));
-        Ok(EndlessLoop { points: common.unwrap_or_default(), inputs })
+        Ok(EndlessLoop { points: common_points.unwrap_or_default(), inputs })
     }
 
     /// Advances `path` by one instruction. At a tainted branch, the other side is added to `pending`.
@@ -119,15 +121,15 @@ impl Explorer {
         }
         inputs.extend(step.reads());
         for (address, size) in step.writes() {
-            self.undo_log.push((address, memory.bytes(address, size).map_err(|_| Unproven::MayEnd)?));
+            self.undo_log.push((address, memory.read_bytes(address, size).map_err(|_| Unproven::MayEnd)?));
         }
         ptrace::setregs(self.tid, path.registers).map_err(|_| Unproven::MayEnd)?;
         loop {
-            sys::run(self.tid, Until::Step, 0).map_err(|_| Unproven::MayEnd)?;
+            sys::resume(self.tid, ResumeMode::Step, 0).map_err(|_| Unproven::MayEnd)?;
             match sys::wait(Some(self.tid)) {
                 Ok((_, Stop::Signal(libc::SIGSTOP))) => {}
                 Ok((_, Stop::Signal(libc::SIGTRAP))) => break,
-                Ok((_, ended @ Stop::Ended(_))) => return Err(Unproven::Ended(ended)),
+                Ok((_, ended @ Stop::Exited(_))) => return Err(Unproven::Ended(ended)),
                 // The instruction faulted. If the program really takes this path, it faults again.
                 _ => return Err(Unproven::MayEnd),
             }
@@ -146,9 +148,9 @@ impl Explorer {
         original.into_keys().collect()
     }
 
-    /// Undoes all writes except the first `kept`.
-    fn undo(&mut self, kept: usize) {
-        for (address, bytes) in self.undo_log.drain(kept..).rev() {
+    /// Undoes all writes except the first `keep_count`.
+    fn undo(&mut self, keep_count: usize) {
+        for (address, bytes) in self.undo_log.drain(keep_count..).rev() {
             // This fails only for read-only memory, which the thread could not write either.
             let _ = Memory(self.tid).write(address, &bytes);
         }

@@ -5,116 +5,116 @@ use nix::sys::ptrace;
 use syscalls::Sysno as S;
 
 use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, Fault};
+use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::processor::{self, Registers};
-use crate::engine::tasks::{Next, ThreadId, Wait};
-use crate::engine::turn::{CALLS_AT_ONCE, MOMENT, registers, survives};
+use crate::engine::tasks::{ResumeAction, ThreadId, Wait};
+use crate::engine::turn::{MAX_CALLS_PER_INSTANT, TIME_SLICE, ignore_esrch, try_read_registers};
 use crate::error::Error;
 
 impl Engine {
     /// The thread calls the system. Says whether it goes on.
-    pub(super) fn called(&mut self, id: ThreadId) -> Result<bool, Error> {
-        let Some(entry) = registers(self.tasks.threads[&id].tid)? else { return Ok(true) };
-        self.calls(id, entry)
+    pub(super) fn handle_syscall_entry(&mut self, id: ThreadId) -> Result<bool, Error> {
+        let Some(entry) = try_read_registers(self.tasks.threads[&id].tid)? else { return Ok(true) };
+        self.handle_syscall_with_registers(id, entry)
     }
 
     /// The same for one whose registers are known.
-    pub(super) fn calls(&mut self, id: ThreadId, entry: Registers) -> Result<bool, Error> {
+    pub(super) fn handle_syscall_with_registers(&mut self, id: ThreadId, entry: Registers) -> Result<bool, Error> {
         let thread = self.thread(id);
-        (thread.entry, thread.restart, thread.looks) = (entry, None, 0);
-        if S::new(processor::call(&entry).0 as usize).is_none() {
-            thread.next = Next::Answer(-(Errno::ENOSYS as i64));
+        (thread.entry_registers, thread.restart_code, thread.spin_inspections) = (entry, None, 0);
+        if S::new(processor::decode_syscall(&entry).0 as usize).is_none() {
+            thread.resume_action = ResumeAction::Return(-(Errno::ENOSYS as i64));
             return Ok(true);
         }
-        let call = self.call(id, entry)?;
+        let call = self.decode_call(id, entry)?;
         let now = self.time.now();
         let node = self.node(&call);
-        node.calls += 1;
-        let calls = node.calls;
-        let (shown, passed) = self.passed(call.node);
-        if calls > CALLS_AT_ONCE || passed >= MOMENT {
-            self.tasks.charge_cpu_time(call.process, id, MOMENT.saturating_sub(passed));
-            let next = shown.max(now + MOMENT);
-            self.hold(id, Wait::HeldBack, Some(next));
+        node.calls_this_instant += 1;
+        let call_count = node.calls_this_instant;
+        let (node_time, elapsed) = self.node_time_and_elapsed(call.node);
+        if call_count > MAX_CALLS_PER_INSTANT || elapsed >= TIME_SLICE {
+            self.tasks.charge_cpu_time(call.process, id, TIME_SLICE.saturating_sub(elapsed));
+            let resume_at = node_time.max(now + TIME_SLICE);
+            self.block_thread(id, Wait::Throttled, Some(resume_at));
             return Ok(false);
         }
         self.count_call(&call);
-        if self.is_held_up(&call)? {
+        if self.maybe_delay_call(&call)? {
             return Ok(false);
         }
-        if !self.sockets.broken.is_empty() {
-            self.break_accepted(&call)?;
+        if !self.sockets.reset_on_accept.is_empty() {
+            self.apply_deferred_resets(&call)?;
         }
         if call.number == S::exit && self.tasks.is_leader_with_siblings(&call) {
-            return self.leader_leaves(&call).map(|()| false);
+            return self.handle_leader_exit(&call).map(|()| false);
         }
-        self.may_touch_loopback(&call);
-        let closes = self.closes_direct(&call);
-        let handled = match self.refused(&call)? {
-            Some(refused) => Ok(refused),
-            None => self.handle(&call),
+        self.track_loopback_activity(&call);
+        let is_direct_close = self.can_close_directly(&call);
+        let result = match self.enforce_program_filter(&call)? {
+            Some(rejection) => Ok(rejection),
+            None => self.dispatch_call(&call),
         };
-        let action = match handled {
+        let action = match result {
             Ok(action) => action,
-            Err(Fault::Answer(error)) => Action::Answer(-(error as i64)),
-            Err(Fault::End(error)) => return Err(error),
+            Err(CallError::Errno(error)) => Action::Return(-(error as i64)),
+            Err(CallError::Fatal(error)) => return Err(error),
         };
         match action {
             Action::Kernel => {
-                if let Some(registers) = self.needs_no_look(&call, closes)? {
-                    self.thread(id).entry = registers;
-                    survives(ptrace::setregs(call.tid, registers))?;
+                if let Some(registers) = self.try_make_direct(&call, is_direct_close)? {
+                    self.thread(id).entry_registers = registers;
+                    ignore_esrch(ptrace::setregs(call.tid, registers))?;
                 }
             }
-            Action::Then(registers, after) => {
-                self.thread(id).after = Some(after);
+            Action::KernelThen(registers, after) => {
+                self.thread(id).exit_action = Some(after);
                 if registers != call.entry {
-                    survives(ptrace::setregs(call.tid, registers))?;
+                    ignore_esrch(ptrace::setregs(call.tid, registers))?;
                 }
             }
-            Action::Answer(value) => {
+            Action::Return(value) => {
                 if matches!(call.number, S::getpid | S::gettid)
-                    && let Some(registers) = self.needs_no_look(&call, false)?
+                    && let Some(registers) = self.try_make_direct(&call, false)?
                 {
-                    self.thread(id).entry = registers;
+                    self.thread(id).entry_registers = registers;
                 }
-                self.thread(id).next = Next::Answer(value);
+                self.thread(id).resume_action = ResumeAction::Return(value);
             }
             Action::Yield => {
-                self.thread(id).next = Next::Answer(0);
-                self.lets_others_run(id);
+                self.thread(id).resume_action = ResumeAction::Return(0);
+                self.deprioritize_thread(id);
                 return Ok(false);
             }
             Action::Wait(wait, deadline) => {
-                self.hold(id, wait, deadline);
+                self.block_thread(id, wait, deadline);
                 return Ok(false);
             }
         }
         Ok(true)
     }
 
-    pub(crate) fn call(&self, id: ThreadId, entry: Registers) -> Result<Call, Error> {
+    pub(crate) fn decode_call(&self, id: ThreadId, entry: Registers) -> Result<Call, Error> {
         let thread = &self.tasks.threads[&id];
-        let (number, args) = processor::call(&entry);
+        let (number, args) = processor::decode_syscall(&entry);
         let Some(number) = S::new(number as usize) else {
-            let (node, program) = self.names(thread.process);
+            let (node, program) = self.node_and_program_names(thread.process);
             return Err(Error::NotRepeatable { node, program, call: format!("system call {number}") });
         };
         Ok(Call { thread: id, process: thread.process, node: thread.node, tid: thread.tid, number, args, entry })
     }
 
     /// The thread is at the end of a call whose result the engine wants to see.
-    pub(super) fn call_ended(&mut self, id: ThreadId) -> Result<(), Error> {
+    pub(super) fn handle_syscall_exit(&mut self, id: ThreadId) -> Result<(), Error> {
         let thread = self.thread(id);
-        let Some(after) = thread.after.take() else { return Ok(()) };
-        let (tid, entry) = (thread.tid, thread.entry);
-        let Some(end) = registers(tid)? else { return Ok(()) };
-        let call = self.call(id, entry)?;
-        let registers = match self.follow(&call, after, end.rax as i64) {
+        let Some(after) = thread.exit_action.take() else { return Ok(()) };
+        let (tid, entry) = (thread.tid, thread.entry_registers);
+        let Some(exit_registers) = try_read_registers(tid)? else { return Ok(()) };
+        let call = self.decode_call(id, entry)?;
+        let registers = match self.finish_syscall(&call, after, exit_registers.rax as i64) {
             Ok(registers) => registers,
-            Err(Fault::Answer(error)) => processor::ended(&entry, -(error as i64)),
-            Err(Fault::End(error)) => return Err(error),
+            Err(CallError::Errno(error)) => processor::finish_syscall(&entry, -(error as i64)),
+            Err(CallError::Fatal(error)) => return Err(error),
         };
-        survives(ptrace::setregs(tid, registers))
+        ignore_esrch(ptrace::setregs(tid, registers))
     }
 }

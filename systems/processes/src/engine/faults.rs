@@ -26,7 +26,7 @@ impl Engine {
 
     /// Sets a node's wall clock ahead of the true time by so many milliseconds, or behind it.
     pub fn set_clock(&mut self, node: NodeId, ahead_ms: i64) {
-        self.nodes[node.0].clock.skew(ahead_ms.saturating_mul(1_000_000));
-        self.follow_clock(node);
+        self.nodes[node.0].clock.set_skew(ahead_ms.saturating_mul(1_000_000));
+        self.handle_wall_clock_change(node);
     }
 }

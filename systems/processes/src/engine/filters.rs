@@ -11,43 +11,44 @@ use crate::engine::calls::Call;
 /// The filters that a process has set, the oldest first: instructions of eight bytes.
 pub(crate) type Filters = Vec<Rc<Vec<u8>>>;
 
-const ARCHITECTURE: u32 = 0xc000_003e;
+const AUDIT_ARCH_X86_64: u32 = 0xc000_003e;
 
 /// The highest half of the answers is the action, and lower ones, with a sign, are stricter.
-pub(crate) fn strictest(filters: &Filters, call: &Call) -> u32 {
+pub(crate) fn strictest_result(filters: &Filters, call: &Call) -> u32 {
     let mut data = (call.number.id() as u32).to_le_bytes().to_vec();
-    data.extend(ARCHITECTURE.to_le_bytes());
+    data.extend(AUDIT_ARCH_X86_64.to_le_bytes());
     data.extend([call.entry.rip].iter().chain(&call.args).flat_map(|word| word.to_le_bytes()));
-    let action = |answer: u32| (answer & libc::SECCOMP_RET_ACTION_FULL) as i32;
-    let answers = filters.iter().rev().map(|filter| answer(filter, &data).unwrap_or(libc::SECCOMP_RET_KILL_PROCESS));
-    answers
-        .reduce(|one, other| if action(other) < action(one) { other } else { one })
+    let action = |result: u32| (result & libc::SECCOMP_RET_ACTION_FULL) as i32;
+    let results =
+        filters.iter().rev().map(|filter| run_filter(filter, &data).unwrap_or(libc::SECCOMP_RET_KILL_PROCESS));
+    results
+        .reduce(|current, candidate| if action(candidate) < action(current) { candidate } else { current })
         .unwrap_or(libc::SECCOMP_RET_ALLOW)
 }
 
 /// Runs one filter: the classic BPF of `linux/filter.h`. `None` for what the kernel would not have taken.
-fn answer(filter: &[u8], data: &[u8]) -> Option<u32> {
+fn run_filter(filter: &[u8], data: &[u8]) -> Option<u32> {
     let (mut accumulator, mut index, mut memory) = (0_u32, 0_u32, [0_u32; 16]);
-    let mut at = 0;
+    let mut pc = 0;
     loop {
-        let &[low, high, if_true, if_false, k0, k1, k2, k3] = filter.get(at * 8..at * 8 + 8)? else { return None };
+        let &[low, high, if_true, if_false, k0, k1, k2, k3] = filter.get(pc * 8..pc * 8 + 8)? else { return None };
         let (code, constant) = (u32::from(u16::from_le_bytes([low, high])), u32::from_le_bytes([k0, k1, k2, k3]));
-        at += 1;
+        pc += 1;
         let operand = if code & libc::BPF_X == 0 { constant } else { index };
-        let place = constant as usize;
-        let loaded = || match code & 0xe0 {
+        let offset = constant as usize;
+        let load = || match code & 0xe0 {
             libc::BPF_IMM => Some(constant),
-            libc::BPF_ABS => data.get(place..place + 4)?.try_into().ok().map(u32::from_le_bytes),
-            libc::BPF_MEM => memory.get(place).copied(),
+            libc::BPF_ABS => data.get(offset..offset + 4)?.try_into().ok().map(u32::from_le_bytes),
+            libc::BPF_MEM => memory.get(offset).copied(),
             // the length of what it looks at
             libc::BPF_LEN => Some(64),
             _ => None,
         };
         match code & 7 {
-            libc::BPF_LD => accumulator = loaded()?,
-            libc::BPF_LDX => index = loaded()?,
-            libc::BPF_ST => *memory.get_mut(place)? = accumulator,
-            libc::BPF_STX => *memory.get_mut(place)? = index,
+            libc::BPF_LD => accumulator = load()?,
+            libc::BPF_LDX => index = load()?,
+            libc::BPF_ST => *memory.get_mut(offset)? = accumulator,
+            libc::BPF_STX => *memory.get_mut(offset)? = index,
             libc::BPF_ALU => {
                 accumulator = match code & 0xf0 {
                     libc::BPF_ADD => accumulator.wrapping_add(operand),
@@ -65,9 +66,9 @@ fn answer(filter: &[u8], data: &[u8]) -> Option<u32> {
                 }
             }
             libc::BPF_JMP => {
-                let holds = match code & 0xf0 {
+                let is_taken = match code & 0xf0 {
                     libc::BPF_JA => {
-                        at += place;
+                        pc += offset;
                         continue;
                     }
                     libc::BPF_JEQ => accumulator == operand,
@@ -76,7 +77,7 @@ fn answer(filter: &[u8], data: &[u8]) -> Option<u32> {
                     libc::BPF_JSET => accumulator & operand != 0,
                     _ => return None,
                 };
-                at += usize::from(if holds { if_true } else { if_false });
+                pc += usize::from(if is_taken { if_true } else { if_false });
             }
             libc::BPF_RET => return Some(if code & 0x18 == libc::BPF_A { accumulator } else { constant }),
             // BPF_MISC

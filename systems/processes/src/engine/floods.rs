@@ -8,7 +8,7 @@ use std::time::Duration;
 use crate::engine::Engine;
 use crate::engine::calls::Call;
 use crate::error::Error;
-use crate::output_limits::{MAX_LOG_BYTES, MAX_UNREAD_INPUT_BYTES, input_excess, log_excess};
+use crate::output_limits::{MAX_LOG_BYTES, MAX_UNREAD_INPUT_BYTES, input_limit_message, log_limit_message};
 use crate::program::NodeId;
 
 /// The maximum number of bytes of standard output and datagrams that all programs produce at one instant of virtual time.
@@ -46,7 +46,7 @@ impl Engine {
     /// Counts bytes that a program is about to write to its node's log.
     pub(crate) fn count_logged(&mut self, call: &Call, bytes: u64) -> Result<(), Error> {
         let logged = self.output_counters.add_logged(call.node, bytes);
-        if logged > MAX_LOG_BYTES { Err(self.excess(call.process, log_excess())) } else { Ok(()) }
+        if logged > MAX_LOG_BYTES { Err(self.limit_error(call.process, log_limit_message())) } else { Ok(()) }
     }
 
     /// Counts bytes that are about to be copied into an [`Event`](crate::Event).
@@ -54,15 +54,16 @@ impl Engine {
         if self.output_counters.add_to_burst(self.time.now(), bytes) <= MAX_BURST_BYTES {
             return Ok(());
         }
-        let excess = format!("printed or sent more than {} MiB without a pause", MAX_BURST_BYTES >> 20);
-        Err(self.excess(call.process, excess))
+        let description = format!("printed or sent more than {} MiB without a pause", MAX_BURST_BYTES >> 20);
+        Err(self.limit_error(call.process, description))
     }
 
     /// Returns an error if too much input is waiting for a program.
     pub(crate) fn check_unread_input(&self) -> Result<(), Error> {
-        let overfull = self.nodes.iter().find_map(|node| {
-            node.main.filter(|_| node.talk.as_ref().is_some_and(|talk| talk.unread.len() > MAX_UNREAD_INPUT_BYTES))
+        let offender = self.nodes.iter().find_map(|node| {
+            node.main
+                .filter(|_| node.talk.as_ref().is_some_and(|talk| talk.pending_input.len() > MAX_UNREAD_INPUT_BYTES))
         });
-        overfull.map_or(Ok(()), |process| Err(self.excess(process, input_excess())))
+        offender.map_or(Ok(()), |process| Err(self.limit_error(process, input_limit_message())))
     }
 }

@@ -10,15 +10,15 @@ use nix::libc;
 use syscalls::Sysno as S;
 
 use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, Fault};
+use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::memory::Memory;
-use crate::engine::tasks::{Next, ProcessId, ThreadId, Wait};
+use crate::engine::tasks::{ProcessId, ResumeAction, ThreadId, Wait};
 
 const FUTEX_LOCK_PI2: i32 = 13;
 
 /// Where a futex is.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Place {
+pub(crate) struct FutexLocation {
     pub(crate) process: ProcessId,
     pub(crate) address: u64,
     /// Other processes may use it.
@@ -26,136 +26,144 @@ pub(crate) struct Place {
 }
 
 impl Engine {
-    pub(crate) fn handle_futex(&mut self, call: &Call) -> Result<Action, Fault> {
+    pub(crate) fn handle_futex(&mut self, call: &Call) -> Result<Action, CallError> {
         match call.number {
             S::sched_yield => {
                 // Who yields in a loop waits for time to pass, or for another thread.
-                self.node(call).clock.pass(64);
+                self.node(call).clock.charge_reads(64);
                 return Ok(Action::Yield);
             }
             S::futex_waitv => return Err(Errno::ENOSYS.into()),
             _ => {}
         }
-        let [address, operation, count, time_or_count, other, last] = call.args;
-        let shared = operation as i32 & libc::FUTEX_PRIVATE_FLAG == 0;
-        let bits = last as u32;
-        match operation as i32 & libc::FUTEX_CMD_MASK {
+        let [uaddr, op, val, val2, uaddr2, val3] = call.args;
+        let shared = op as i32 & libc::FUTEX_PRIVATE_FLAG == 0;
+        let val3_bits = val3 as u32;
+        match op as i32 & libc::FUTEX_CMD_MASK {
             libc::FUTEX_WAIT => self.wait_futex(call, shared, u32::MAX, false),
-            libc::FUTEX_WAIT_BITSET => self.wait_futex(call, shared, bits, true),
-            libc::FUTEX_WAKE => Ok(Action::Answer(self.wake_futex(call, address, shared, count as i32, u32::MAX))),
-            libc::FUTEX_WAKE_BITSET => Ok(Action::Answer(self.wake_futex(call, address, shared, count as i32, bits))),
+            libc::FUTEX_WAIT_BITSET => self.wait_futex(call, shared, val3_bits, true),
+            libc::FUTEX_WAKE => Ok(Action::Return(self.wake_futex(call, uaddr, shared, val as i32, u32::MAX))),
+            libc::FUTEX_WAKE_BITSET => Ok(Action::Return(self.wake_futex(call, uaddr, shared, val as i32, val3_bits))),
             command @ (libc::FUTEX_REQUEUE | libc::FUTEX_CMP_REQUEUE) => {
-                if command == libc::FUTEX_CMP_REQUEUE && call.memory().half(address)? != bits {
+                if command == libc::FUTEX_CMP_REQUEUE && call.memory().read_u32(uaddr)? != val3_bits {
                     return Err(Errno::EAGAIN.into());
                 }
-                let woken = self.wake_futex(call, address, shared, count as i32, u32::MAX);
-                Ok(Action::Answer(woken + self.requeue(call, address, shared, time_or_count as i32, other)))
+                let woken = self.wake_futex(call, uaddr, shared, val as i32, u32::MAX);
+                Ok(Action::Return(woken + self.requeue_waiters(call, uaddr, shared, val2 as i32, uaddr2)))
             }
-            libc::FUTEX_WAKE_OP => self.wake_and_change(call, shared),
+            libc::FUTEX_WAKE_OP => self.futex_wake_op(call, shared),
             command @ (libc::FUTEX_LOCK_PI | FUTEX_LOCK_PI2) => {
                 // The older one has no flag for its clock, which tells the date.
-                let wall = command == libc::FUTEX_LOCK_PI || operation as i32 & libc::FUTEX_CLOCK_REALTIME != 0;
-                let deadline = self.futex_deadline(call, Some(wall))?;
-                self.lock(call, false, deadline)
+                let is_realtime = command == libc::FUTEX_LOCK_PI || op as i32 & libc::FUTEX_CLOCK_REALTIME != 0;
+                let deadline = self.futex_deadline(call, Some(is_realtime))?;
+                self.futex_lock_pi(call, false, deadline)
             }
-            libc::FUTEX_TRYLOCK_PI => self.lock(call, true, None),
-            libc::FUTEX_UNLOCK_PI => self.unlock(call),
+            libc::FUTEX_TRYLOCK_PI => self.futex_lock_pi(call, true, None),
+            libc::FUTEX_UNLOCK_PI => self.futex_unlock_pi(call),
             _ => Err(Errno::ENOSYS.into()),
         }
     }
 
-    fn wait_futex(&mut self, call: &Call, shared: bool, bits: u32, absolute: bool) -> Result<Action, Fault> {
-        let [address, operation, expected, ..] = call.args;
-        let seen = call.memory().half(address)?;
-        if seen != expected as u32 {
+    fn wait_futex(&mut self, call: &Call, shared: bool, bitset: u32, is_absolute: bool) -> Result<Action, CallError> {
+        let [uaddr, op, val, ..] = call.args;
+        let current_value = call.memory().read_u32(uaddr)?;
+        if current_value != val as u32 {
             return Err(Errno::EAGAIN.into());
         }
-        let wall = operation as i32 & libc::FUTEX_CLOCK_REALTIME != 0;
-        let deadline = self.futex_deadline(call, absolute.then_some(wall))?;
-        let place = self.wait_queues.next_futex_ticket();
-        Ok(Action::Wait(Wait::Futex { address, shared, bits, seen, place }, deadline))
+        let is_realtime = op as i32 & libc::FUTEX_CLOCK_REALTIME != 0;
+        let deadline = self.futex_deadline(call, is_absolute.then_some(is_realtime))?;
+        let ticket = self.wait_queues.next_futex_ticket();
+        Ok(Action::Wait(
+            Wait::Futex { address: uaddr, shared, bitset, expected_value: current_value, wait_order: ticket },
+            deadline,
+        ))
     }
 
     /// Until when a thread waits for a futex: for a while, or until the wall clock or the monotonic one shows a time.
-    fn futex_deadline(&mut self, call: &Call, until_wall: Option<bool>) -> Result<Option<Duration>, Errno> {
+    fn futex_deadline(&mut self, call: &Call, absolute_realtime: Option<bool>) -> Result<Option<Duration>, Errno> {
         if call.args[3] == 0 {
             return Ok(None);
         }
-        let time = call.memory().timespec(call.args[3])?;
-        let clock = |wall| if wall { libc::CLOCK_REALTIME } else { libc::CLOCK_MONOTONIC };
-        let time = until_wall.map_or(time, |wall| self.wait_until(call, clock(wall), time));
-        Ok(Some(self.deadline(call, time)))
+        let timeout = call.memory().read_timespec(call.args[3])?;
+        let clock = |is_realtime| if is_realtime { libc::CLOCK_REALTIME } else { libc::CLOCK_MONOTONIC };
+        let timeout = absolute_realtime
+            .map_or(timeout, |is_realtime| self.absolute_to_relative_timeout(call, clock(is_realtime), timeout));
+        Ok(Some(self.deadline(call, timeout)))
     }
 
     /// Those who wait there, in the order in which they began to.
-    pub(crate) fn waiters(&self, at: Place, mask: u32) -> Vec<ThreadId> {
-        let node = self.tasks.processes[&at.process].node;
+    pub(crate) fn find_futex_waiters(&self, location: FutexLocation, mask: u32) -> Vec<ThreadId> {
+        let node = self.tasks.processes[&location.process].node;
         // Another process may have shared memory at another address.
-        let (from, to) = if at.shared { (0, u64::MAX) } else { (at.address, at.address) };
-        let waiting: Vec<(u64, ThreadId, Place)> = self
+        let (from, to) = if location.shared { (0, u64::MAX) } else { (location.address, location.address) };
+        let candidates: Vec<(u64, ThreadId, FutexLocation)> = self
             .wait_queues
             .futex_waiters(from, to)
             .filter_map(|id| Some((id, self.tasks.threads.get(&id).filter(|thread| thread.node == node)?)))
             .filter_map(|(id, thread)| match thread.wait {
-                Some(Wait::Futex { address, bits, place, shared, .. }) if bits & mask != 0 => {
-                    Some((place, id, Place { process: thread.process, address, shared }))
+                Some(Wait::Futex { address, bitset: bits, wait_order: ticket, shared, .. }) if bits & mask != 0 => {
+                    Some((ticket, id, FutexLocation { process: thread.process, address, shared }))
                 }
                 _ => None,
             })
             .collect();
-        let mut found: Vec<(u64, ThreadId)> = Vec::new();
-        for (place, id, other) in waiting {
-            let meets = other.process == at.process && other.address == at.address
+        let mut matching: Vec<(u64, ThreadId)> = Vec::new();
+        for (ticket, id, other) in candidates {
+            let is_same_futex = other.process == location.process && other.address == location.address
                 || other.shared
-                    && at.shared
-                    && self.is_same_word(at, Memory(self.tasks.threads[&id].tid), other.address);
-            if meets {
-                found.push((place, id));
+                    && location.shared
+                    && self.is_same_word(location, Memory(self.tasks.threads[&id].tid), other.address);
+            if is_same_futex {
+                matching.push((ticket, id));
             }
         }
-        found.sort_unstable();
-        found.into_iter().map(|(_, id)| id).collect()
+        matching.sort_unstable();
+        matching.into_iter().map(|(_, id)| id).collect()
     }
 
-    /// Returns whether `at` and the word at `address` in `memory` are the same physical memory.
+    /// Returns whether `location` and the word at `address` in `memory` are the same physical memory.
     ///
-    /// The engine does not see `munmap` or `mremap`, so it cannot cache mappings. It changes one word briefly and reads the other instead. No
+    /// The engine does not see `munmap` or `mremap`, so it cannot cache mappings. It changes one word briefly and reads
+    /// the other instead. No
     /// program can notice this, because all threads are stopped.
-    fn is_same_word(&self, at: Place, memory: Memory, address: u64) -> bool {
+    fn is_same_word(&self, location: FutexLocation, memory: Memory, address: u64) -> bool {
         const PAGE_SIZE: u64 = 4096;
-        if at.address % PAGE_SIZE != address % PAGE_SIZE {
+        if location.address % PAGE_SIZE != address % PAGE_SIZE {
             return false;
         }
         // The main thread may have exited, and then its memory cannot be read.
-        let mut threads = self.tasks.threads.values().filter(|thread| thread.process == at.process);
-        let own = threads.find_map(|thread| Some((Memory(thread.tid), Memory(thread.tid).half(at.address).ok()?)));
-        let Some((own, value)) = own.filter(|&(_, value)| memory.half(address) == Ok(value)) else { return false };
-        let mirrors = |(writer, written): (Memory, u64), (reader, read): (Memory, u64)| {
-            writer.write(written, &(!value).to_le_bytes())?;
-            let seen = reader.half(read);
-            writer.write(written, &value.to_le_bytes())?;
+        let mut threads = self.tasks.threads.values().filter(|thread| thread.process == location.process);
+        let own_memory =
+            threads.find_map(|thread| Some((Memory(thread.tid), Memory(thread.tid).read_u32(location.address).ok()?)));
+        let Some((own_memory, value)) = own_memory.filter(|&(_, value)| memory.read_u32(address) == Ok(value)) else {
+            return false;
+        };
+        let sees_write = |(writer, write_address): (Memory, u64), (reader, read_address): (Memory, u64)| {
+            writer.write(write_address, &(!value).to_le_bytes())?;
+            let seen = reader.read_u32(read_address);
+            writer.write(write_address, &value.to_le_bytes())?;
             Ok::<_, Errno>(seen? != value)
         };
         // Either mapping may be read-only.
-        let (one, other) = ((own, at.address), (memory, address));
-        mirrors(one, other).or_else(|_| mirrors(other, one)).unwrap_or(false)
+        let (first, second) = ((own_memory, location.address), (memory, address));
+        sees_write(first, second).or_else(|_| sees_write(second, first)).unwrap_or(false)
     }
 
     fn wake_futex(&mut self, call: &Call, address: u64, shared: bool, count: i32, bits: u32) -> i64 {
-        let waiters = self.waiters(Place { process: call.process, address, shared }, bits);
+        let waiters = self.find_futex_waiters(FutexLocation { process: call.process, address, shared }, bits);
         let woken = waiters.into_iter().take(usize::try_from(count).unwrap_or_default());
-        woken.map(|id| self.wake(id, Next::Answer(0))).count() as i64
+        woken.map(|id| self.wake(id, ResumeAction::Return(0))).count() as i64
     }
 
-    fn requeue(&mut self, call: &Call, from: u64, shared: bool, count: i32, to: u64) -> i64 {
-        let waiters = self.waiters(Place { process: call.process, address: from, shared }, u32::MAX);
+    fn requeue_waiters(&mut self, call: &Call, from: u64, shared: bool, count: i32, to: u64) -> i64 {
+        let waiters = self.find_futex_waiters(FutexLocation { process: call.process, address: from, shared }, u32::MAX);
         let mut moved = 0;
         for id in waiters.into_iter().take(usize::try_from(count).unwrap_or_default()) {
             if let Some(Wait::Futex { address, .. }) = &mut self.thread(id).wait {
                 // The waiter may have mapped the memory at another address than the caller.
                 let to = address.wrapping_add(to.wrapping_sub(from));
-                let before = std::mem::replace(address, to);
-                self.wait_queues.requeue_futex(id, before, to);
+                let old_address = std::mem::replace(address, to);
+                self.wait_queues.requeue_futex(id, old_address, to);
                 moved += 1;
             }
         }
@@ -163,49 +171,49 @@ impl Engine {
     }
 
     /// `FUTEX_WAKE_OP`, which old C libraries use for condition variables: futex(2) has what the numbers mean.
-    fn wake_and_change(&mut self, call: &Call, shared: bool) -> Result<Action, Fault> {
-        let [first, _, count, second_count, second, encoded] = call.args;
-        let signed = |value: u64| (value as i32) << 20 >> 20;
-        let (operand, compared) = (signed(encoded >> 12 & 0xfff), signed(encoded & 0xfff));
-        let operand = if encoded >> 31 & 1 == 1 { 1 << (operand & 31) } else { operand };
-        let old = call.memory().half(second)? as i32;
-        let new = match encoded >> 28 & 7 {
-            0 => operand,
-            1 => old.wrapping_add(operand),
-            2 => old | operand,
-            3 => old & !operand,
-            4 => old ^ operand,
+    fn futex_wake_op(&mut self, call: &Call, shared: bool) -> Result<Action, CallError> {
+        let [uaddr, _, val, val2, uaddr2, val3] = call.args;
+        let sign_extend = |value: u64| (value as i32) << 20 >> 20;
+        let (oparg, cmparg) = (sign_extend(val3 >> 12 & 0xfff), sign_extend(val3 & 0xfff));
+        let oparg = if val3 >> 31 & 1 == 1 { 1 << (oparg & 31) } else { oparg };
+        let old_value = call.memory().read_u32(uaddr2)? as i32;
+        let new_value = match val3 >> 28 & 7 {
+            0 => oparg,
+            1 => old_value.wrapping_add(oparg),
+            2 => old_value | oparg,
+            3 => old_value & !oparg,
+            4 => old_value ^ oparg,
             _ => return Err(Errno::ENOSYS.into()),
         };
-        call.memory().write(second, &new.to_le_bytes())?;
-        let holds = match encoded >> 24 & 15 {
-            0 => old == compared,
-            1 => old != compared,
-            2 => old < compared,
-            3 => old <= compared,
-            4 => old > compared,
-            5 => old >= compared,
+        call.memory().write(uaddr2, &new_value.to_le_bytes())?;
+        let condition_holds = match val3 >> 24 & 15 {
+            0 => old_value == cmparg,
+            1 => old_value != cmparg,
+            2 => old_value < cmparg,
+            3 => old_value <= cmparg,
+            4 => old_value > cmparg,
+            5 => old_value >= cmparg,
             _ => return Err(Errno::ENOSYS.into()),
         };
-        let mut woken = self.wake_futex(call, first, shared, count as i32, u32::MAX);
-        if holds {
-            woken += self.wake_futex(call, second, shared, second_count as i32, u32::MAX);
+        let mut woken = self.wake_futex(call, uaddr, shared, val as i32, u32::MAX);
+        if condition_holds {
+            woken += self.wake_futex(call, uaddr2, shared, val2 as i32, u32::MAX);
         }
-        Ok(Action::Answer(woken))
+        Ok(Action::Return(woken))
     }
 
     /// A thread that ends clears a number for which others wait.
     pub(crate) fn wake_joiners(&mut self, process: ProcessId) {
         let mut joiners = Vec::new();
         for (&id, thread) in self.tasks.threads.iter().filter(|(_, thread)| thread.process == process) {
-            if let Some(Wait::Futex { address, seen, .. }) = thread.wait
-                && Memory(thread.tid).half(address).is_ok_and(|now| now != seen)
+            if let Some(Wait::Futex { address, expected_value: seen, .. }) = thread.wait
+                && Memory(thread.tid).read_u32(address).is_ok_and(|value| value != seen)
             {
                 joiners.push(id);
             }
         }
         for id in joiners {
-            self.wake(id, Next::Answer(0));
+            self.wake(id, ResumeAction::Return(0));
         }
     }
 }

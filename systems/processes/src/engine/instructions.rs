@@ -6,20 +6,21 @@
 use iced_x86::{Decoder, DecoderError, DecoderOptions, Mnemonic};
 
 /// So much of the code before a place is read.
-pub(crate) const BEFORE_BYTES: usize = 128;
+pub(crate) const LOOKBEHIND_BYTES: usize = 128;
 
 /// One of so many bytes begins an instruction.
-const LONGEST_BYTES: usize = 15;
+const MAX_INSTRUCTION_BYTES: usize = 15;
 
 /// Whether this code ends with a whole call, or as a function does, from whichever of its first bytes it is read.
-pub(crate) fn ends_with_call_or_function(code: &[u8; BEFORE_BYTES]) -> bool {
+pub(crate) fn ends_with_call_or_function(code: &[u8; LOOKBEHIND_BYTES]) -> bool {
     use Mnemonic::{Call, Hlt, Int3, Jmp, Nop, Ret, Ud2};
-    let mut ends = (0..LONGEST_BYTES).filter_map(|from| last(&code[from..])).peekable();
-    ends.peek().is_some() && ends.all(|last| matches!(last, Call | Hlt | Int3 | Jmp | Nop | Ret | Ud2))
+    let mut last_mnemonics = (0..MAX_INSTRUCTION_BYTES).filter_map(|offset| last_mnemonic(&code[offset..])).peekable();
+    last_mnemonics.peek().is_some()
+        && last_mnemonics.all(|mnemonic| matches!(mnemonic, Call | Hlt | Int3 | Jmp | Nop | Ret | Ud2))
 }
 
 /// `INVALID` if the last instruction is not whole, and `None` if this is no code.
-fn last(code: &[u8]) -> Option<Mnemonic> {
+fn last_mnemonic(code: &[u8]) -> Option<Mnemonic> {
     let (mut decoder, mut last) = (Decoder::new(64, code, DecoderOptions::NONE), None);
     while decoder.can_decode() {
         last = Some(decoder.decode().mnemonic());

@@ -13,57 +13,59 @@ pub(crate) struct Memory(pub(crate) Pid);
 
 impl Memory {
     /// All bytes from `address`, or an error.
-    pub(crate) fn fill(self, address: u64, bytes: &mut [u8]) -> Result<(), Errno> {
-        let place = [RemoteIoVec { base: address as usize, len: bytes.len() }];
-        let wanted = bytes.len();
-        let read = if wanted == 0 { 0 } else { process_vm_readv(self.0, &mut [IoSliceMut::new(bytes)], &place)? };
-        if read == wanted { Ok(()) } else { Err(Errno::EFAULT) }
+    pub(crate) fn read_exact(self, address: u64, bytes: &mut [u8]) -> Result<(), Errno> {
+        let remote_iov = [RemoteIoVec { base: address as usize, len: bytes.len() }];
+        let length = bytes.len();
+        let bytes_read =
+            if length == 0 { 0 } else { process_vm_readv(self.0, &mut [IoSliceMut::new(bytes)], &remote_iov)? };
+        if bytes_read == length { Ok(()) } else { Err(Errno::EFAULT) }
     }
 
     pub(crate) fn read<const N: usize>(self, address: u64) -> Result<[u8; N], Errno> {
         let mut bytes = [0; N];
-        self.fill(address, &mut bytes)?;
+        self.read_exact(address, &mut bytes)?;
         Ok(bytes)
     }
 
-    pub(crate) fn bytes(self, address: u64, count: usize) -> Result<Vec<u8>, Errno> {
+    pub(crate) fn read_bytes(self, address: u64, count: usize) -> Result<Vec<u8>, Errno> {
         let mut bytes = vec![0; count];
-        self.fill(address, &mut bytes)?;
+        self.read_exact(address, &mut bytes)?;
         Ok(bytes)
     }
 
-    pub(crate) fn word(self, address: u64) -> Result<u64, Errno> {
+    pub(crate) fn read_u64(self, address: u64) -> Result<u64, Errno> {
         self.read(address).map(u64::from_le_bytes)
     }
 
     /// Two words that follow one another, by one system call.
-    fn words(self, address: u64) -> Result<(u64, u64), Errno> {
-        let both = u128::from_le_bytes(self.read(address)?);
-        Ok((both as u64, (both >> 64) as u64))
+    fn read_u64_pair(self, address: u64) -> Result<(u64, u64), Errno> {
+        let pair = u128::from_le_bytes(self.read(address)?);
+        Ok((pair as u64, (pair >> 64) as u64))
     }
 
-    pub(crate) fn half(self, address: u64) -> Result<u32, Errno> {
+    pub(crate) fn read_u32(self, address: u64) -> Result<u32, Errno> {
         self.read(address).map(u32::from_le_bytes)
     }
 
     /// The text that ends with a zero, or its first 4096 bytes. Read in pieces: it may end where the memory does.
-    pub(crate) fn text(self, address: u64) -> Result<Vec<u8>, Errno> {
+    pub(crate) fn read_c_string(self, address: u64) -> Result<Vec<u8>, Errno> {
         let mut text = Vec::new();
         while text.len() < 4096 {
             let start = address + text.len() as u64;
-            let piece = self.bytes(start, 64 - (start % 64) as usize)?;
-            if let Some(end) = piece.iter().position(|&byte| byte == 0) {
-                text.extend(&piece[..end]);
+            let chunk = self.read_bytes(start, 64 - (start % 64) as usize)?;
+            if let Some(end) = chunk.iter().position(|&byte| byte == 0) {
+                text.extend(&chunk[..end]);
                 break;
             }
-            text.extend(piece);
+            text.extend(chunk);
         }
         Ok(text)
     }
 
     pub(crate) fn write(self, address: u64, bytes: &[u8]) -> Result<(), Errno> {
-        let place = [RemoteIoVec { base: address as usize, len: bytes.len() }];
-        let written = if bytes.is_empty() { 0 } else { process_vm_writev(self.0, &[IoSlice::new(bytes)], &place)? };
+        let remote_iov = [RemoteIoVec { base: address as usize, len: bytes.len() }];
+        let written =
+            if bytes.is_empty() { 0 } else { process_vm_writev(self.0, &[IoSlice::new(bytes)], &remote_iov)? };
         if written == bytes.len() { Ok(()) } else { Err(Errno::EFAULT) }
     }
 
@@ -72,18 +74,18 @@ impl Memory {
         self.write(address, &bytes)
     }
 
-    /// A `timespec`. One that is negative is over, as zero is.
-    pub(crate) fn timespec(self, address: u64) -> Result<Duration, Errno> {
-        let (seconds, nanoseconds) = self.words(address)?;
+    /// A `read_timespec`. One that is negative is over, as zero is.
+    pub(crate) fn read_timespec(self, address: u64) -> Result<Duration, Errno> {
+        let (seconds, nanoseconds) = self.read_u64_pair(address)?;
         if nanoseconds >= 1_000_000_000 {
             return Err(Errno::EINVAL);
         }
         Ok(u64::try_from(seconds as i64).map_or(Duration::ZERO, |seconds| Duration::new(seconds, nanoseconds as u32)))
     }
 
-    /// A `timeval`.
-    pub(crate) fn timeval(self, address: u64) -> Result<Duration, Errno> {
-        let (seconds, microseconds) = self.words(address)?;
+    /// A `read_timeval`.
+    pub(crate) fn read_timeval(self, address: u64) -> Result<Duration, Errno> {
+        let (seconds, microseconds) = self.read_u64_pair(address)?;
         if microseconds >= 1_000_000 {
             return Err(Errno::EINVAL);
         }

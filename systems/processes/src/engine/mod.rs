@@ -25,13 +25,13 @@
 //! | calls that need no stop | `direct` |
 //! | reading, writing and waiting for descriptors | `transfer`, `partial`, `poll` |
 //! | clocks, sleep, alarms | `clock`, `time`, `timers`, `event_files` |
-//! | futexes, and mutexes that know their owner | `futex`, `owners` |
+//! | futexes, and mutexes that know their owner | `futex`, `robust_futex` |
 //! | random numbers | `random` |
 //! | TCP | `sockets`, `connections`, `opening`, `sending`, `reset` |
 //! | files, and what a loss of power leaves of them | `files`, `disk` |
 //! | the private file system of each node | `vfs`, `paths` |
 //! | files of the system, such as those in `/proc` | `system_files`, `process_files`, `network_files` |
-//! | standard input and output | `talk`, `output`, `floods`, `terminals` |
+//! | standard input and output | `stdio`, `output`, `floods`, `terminals` |
 //! | signals, and who takes them | `signals`, `delivery`, `siginfo`, `signalfd` |
 //! | programs that lock themselves up | `seccomp`, `filters` |
 //! | scripts | `scripts` |
@@ -41,14 +41,13 @@
 //! | every `unsafe` | `sys` |
 
 mod approval;
-mod births;
 mod breakpoints;
 mod calls;
 mod children;
 mod clock;
 mod connections;
-mod counter;
 mod counts;
+mod cpu_affinity;
 mod delivery;
 mod descriptor_channel;
 mod descriptors;
@@ -68,21 +67,21 @@ mod identity;
 mod instructions;
 mod interleave;
 mod ipc;
+mod lifecycle;
 mod memory;
 mod network_files;
 mod node;
 mod opening;
 mod output;
-mod owners;
 mod partial;
 mod paths;
-mod placement;
 mod poll;
 mod process_files;
 mod processor;
 mod program_code;
 mod random;
 mod reset;
+mod robust_futex;
 mod routes;
 mod run_queue;
 mod scheduler;
@@ -98,11 +97,11 @@ mod spinning;
 mod stable_hash;
 mod start;
 mod starts;
+mod stdio;
 mod sys;
 mod system_files;
 mod table;
 mod taint;
-mod talk;
 mod task_table;
 mod tasks;
 mod terminals;
@@ -110,6 +109,7 @@ mod time;
 mod timeline;
 mod timers;
 mod transfer;
+mod tsc;
 mod turn;
 mod vdso;
 mod vfs;
@@ -122,20 +122,20 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use crate::engine::breakpoints::Breakpoints;
-use crate::engine::calls::{Call, Fault};
+use crate::engine::calls::{Call, CallError};
 use crate::engine::clock::Clock;
 use crate::engine::connections::Sockets;
+use crate::engine::cpu_affinity::CpuPin;
 use crate::engine::descriptor_channel::DescriptorChannel;
 use crate::engine::event_log::EventLog;
 use crate::engine::floods::OutputCounters;
 use crate::engine::host_files::HostFiles;
 use crate::engine::node::Node;
-use crate::engine::placement::Placement;
 use crate::engine::routes::Handler;
 use crate::engine::run_queue::RunQueue;
 use crate::engine::signal_queues::SignalQueues;
 #[cfg(test)]
-pub(crate) use crate::engine::sys::stop;
+pub(crate) use crate::engine::sys::stop_thread;
 use crate::engine::task_table::TaskTable;
 use crate::engine::tasks::{Process, ProcessId, Thread, ThreadId};
 use crate::engine::timeline::Timeline;
@@ -163,11 +163,11 @@ pub struct Engine {
     pub(crate) seed: u64,
     /// The directory that contains the files of all nodes. The path is canonical, so it can be compared with the
     /// targets of the links in `/proc`.
-    pub(crate) folder: PathBuf,
+    pub(crate) dir: PathBuf,
     /// The resource limits. A program that exceeds a limit ends the run.
     pub(crate) bounds: Bounds,
     /// Each call of a program stops, which tests compare with.
-    pub(crate) always_looks: bool,
+    pub(crate) direct_calls_disabled: bool,
     /// The system call handlers, indexed by system call number.
     routes: Vec<Option<Handler>>,
 
@@ -190,22 +190,22 @@ pub struct Engine {
     output_counters: OutputCounters,
     pub(crate) watchdog: Watchdog,
     // Created after `watchdog`, so that the watchdog's thread does not share a CPU with a spinning program.
-    _placement: Placement,
+    _placement: CpuPin,
     /// The kernel ties what is traced to the thread.
-    stays: PhantomData<*const ()>,
+    _not_send: PhantomData<*const ()>,
 }
 
 impl Engine {
-    /// A cluster without nodes whose files are below `folder`. Equal seeds make equal runs.
-    pub fn new(seed: u64, folder: &Path, bounds: Bounds) -> Result<Engine, Error> {
+    /// A cluster without nodes whose files are below `dir`. Equal seeds make equal runs.
+    pub fn new(seed: u64, dir: &Path, bounds: Bounds) -> Result<Engine, Error> {
         sys::raise_descriptor_limit();
-        fs::create_dir_all(folder).map_err(Error::system("creating the cluster's directory"))?;
+        fs::create_dir_all(dir).map_err(Error::system("creating the cluster's directory"))?;
         Ok(Engine {
             seed,
-            folder: folder.canonicalize().map_err(Error::system("creating the cluster's directory"))?,
+            dir: dir.canonicalize().map_err(Error::system("creating the cluster's directory"))?,
             bounds,
-            always_looks: false,
-            routes: crate::engine::routes::by_number(),
+            direct_calls_disabled: false,
+            routes: crate::engine::routes::build_handler_table(),
             time: Timeline::new(),
             nodes: Vec::new(),
             tasks: TaskTable::default(),
@@ -220,22 +220,21 @@ impl Engine {
             events: EventLog::default(),
             output_counters: OutputCounters::default(),
             watchdog: Watchdog::new(bounds),
-            _placement: Placement::new(),
-            stays: PhantomData,
+            _placement: CpuPin::new(),
+            _not_send: PhantomData,
         })
     }
 
     /// Adds a machine, on which nothing runs yet. Its files are in the folder of its name.
     pub fn add_node(&mut self, machine: Machine) -> Result<NodeId, Error> {
         let node = NodeId(self.nodes.len());
-        let folder = self.folder.join(&machine.name);
-        let files =
-            FileSystem::new(&self.folder, &machine.name).map_err(Error::system("creating a node's directory"))?;
-        let mut random = crate::engine::random::stream(self.seed, node.0, u64::MAX);
-        let clock = Clock::new(&mut random, self.time.date())?;
-        let mut made = Node::new(machine, folder, files, clock, random);
-        made.disk.inodes.date = self.time.date();
-        self.nodes.push(made);
+        let dir = self.dir.join(&machine.name);
+        let files = FileSystem::new(&self.dir, &machine.name).map_err(Error::system("creating a node's directory"))?;
+        let mut rng = crate::engine::random::node_rng(self.seed, node.0, u64::MAX);
+        let clock = Clock::new(&mut rng, self.time.date())?;
+        let mut new_node = Node::new(machine, dir, files, clock, rng);
+        new_node.disk.inodes.start_date = self.time.date();
+        self.nodes.push(new_node);
         Ok(node)
     }
 
@@ -245,7 +244,7 @@ impl Engine {
         self.time.set_date(since_epoch);
         for node in &mut self.nodes {
             node.clock.set_date(since_epoch);
-            node.disk.inodes.date = since_epoch;
+            node.disk.inodes.start_date = since_epoch;
         }
     }
 
@@ -260,8 +259,8 @@ impl Engine {
     }
 
     /// The folder in which a node's programs start.
-    pub fn folder(&self, node: NodeId) -> &Path {
-        &self.nodes[node.0].folder
+    pub fn node_dir(&self, node: NodeId) -> &Path {
+        &self.nodes[node.0].dir
     }
 
     /// Whether the program that was started on a node still runs.
@@ -271,7 +270,7 @@ impl Engine {
 
     /// Whether a node's programs did anything since this was last asked: if not, they logged nothing either.
     pub fn take_ran(&mut self, node: NodeId) -> bool {
-        std::mem::take(&mut self.nodes[node.0].ran)
+        std::mem::take(&mut self.nodes[node.0].has_run)
     }
 
     pub(crate) fn thread(&mut self, id: ThreadId) -> &mut Thread {
@@ -286,33 +285,33 @@ impl Engine {
         &mut self.nodes[call.node.0]
     }
 
-    pub(crate) fn excess(&self, process: ProcessId, excess: String) -> Error {
-        let (node, program) = self.names(process);
+    pub(crate) fn limit_error(&self, process: ProcessId, excess: String) -> Error {
+        let (node, program) = self.node_and_program_names(process);
         Error::Excess { node, program, excess }
     }
 
     /// Ends the run if a node has too many threads.
     pub(crate) fn check_threads(&self, node: NodeId, process: ProcessId) -> Result<(), Error> {
-        let most = self.bounds.threads;
-        if self.tasks.node_threads(node).count() > most {
-            return Err(self.excess(process, format!("has more than {most} threads")));
+        let max_threads = self.bounds.threads;
+        if self.tasks.node_threads(node).count() > max_threads {
+            return Err(self.limit_error(process, format!("has more than {max_threads} threads")));
         }
         Ok(())
     }
 
     /// Ends the run if the watchdog killed somebody.
     pub(crate) fn check_watchdog(&self) -> Result<(), Error> {
-        match self.watchdog.verdict() {
+        match self.watchdog.take_violation() {
             None => Ok(()),
-            Some((guilty, excess)) => {
-                let node = self.nodes[guilty.node.0].machine.name.clone();
-                Err(Error::Excess { node, program: guilty.program, excess })
+            Some((offender, excess)) => {
+                let node = self.nodes[offender.node.0].machine.name.clone();
+                Err(Error::Excess { node, program: offender.program, excess })
             }
         }
     }
 
     /// A program ended in the middle of a call that it made for the engine.
-    pub(crate) fn died_in_call(&self, call: &Call) -> Fault {
+    pub(crate) fn died_in_call(&self, call: &Call) -> CallError {
         let _ = call;
         match self.check_watchdog() {
             Err(error) => error.into(),

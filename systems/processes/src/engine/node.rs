@@ -7,12 +7,12 @@ use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::RngCore;
 
 use crate::engine::clock::Clock;
-use crate::engine::direct::Grant;
+use crate::engine::direct::DirectCallBudget;
 use crate::engine::disk::Disk;
 use crate::engine::interleave::Interleaving;
 use crate::engine::ipc::Ipc;
 use crate::engine::sockets::unix::UnixNames;
-use crate::engine::talk::Talk;
+use crate::engine::stdio::StdioPipes;
 use crate::engine::tasks::ProcessId;
 use crate::engine::vfs::FileSystem;
 use crate::program::Machine;
@@ -21,7 +21,7 @@ use crate::program::Machine;
 #[derive(Debug)]
 pub(crate) struct Node {
     pub(crate) machine: Machine,
-    pub(crate) folder: PathBuf,
+    pub(crate) dir: PathBuf,
     pub(crate) files: FileSystem,
     pub(crate) unix_names: UnixNames,
     pub(crate) clock: Clock,
@@ -29,68 +29,62 @@ pub(crate) struct Node {
     pub(crate) ipc: Ipc,
     /// The file to which the engine lets programs write their errors.
     pub(crate) log_inode: u64,
-    pub(crate) random: ChaCha8Rng,
-    pub(crate) lives: u64,
+    pub(crate) rng: ChaCha8Rng,
+    pub(crate) start_count: u64,
     /// The process that was started, while it lives.
     pub(crate) main: Option<ProcessId>,
     /// The numbers by which programs knew them.
-    pub(crate) old_numbers: BTreeMap<i32, i32>,
+    pub(crate) exited_pids: BTreeMap<i32, i32>,
     pub(crate) paused: bool,
     /// Something happened that may have made descriptors ready.
     pub(crate) may_be_ready: bool,
     /// One of its threads had a turn since [`Engine::take_ran`](crate::Engine::take_ran) was asked.
-    pub(crate) ran: bool,
+    pub(crate) has_run: bool,
     /// The number of its youngest thread.
-    pub(crate) last_number: i32,
+    pub(crate) last_tid: i32,
     /// The next port that a connection gets which a program opens.
     pub(crate) next_port: u16,
     /// The system calls since time last passed.
-    pub(crate) calls: u32,
-    pub(crate) direct: Grant,
+    pub(crate) calls_this_instant: u32,
+    pub(crate) direct_budget: DirectCallBudget,
     pub(crate) written_bytes: u64,
     pub(crate) lacks: Vec<&'static str>,
-    pub(crate) talk: Option<Talk>,
+    pub(crate) talk: Option<StdioPipes>,
     /// Its threads run in another order than that of their turns.
     pub(crate) interleaving: Option<Interleaving>,
     /// How often each system call was made, by its number.
-    pub(crate) counts: Vec<u64>,
+    pub(crate) call_counts: Vec<u64>,
 }
 
 impl Node {
-    pub(crate) fn new(
-        machine: Machine,
-        folder: PathBuf,
-        files: FileSystem,
-        clock: Clock,
-        mut random: ChaCha8Rng,
-    ) -> Node {
+    pub(crate) fn new(machine: Machine, dir: PathBuf, files: FileSystem, clock: Clock, mut rng: ChaCha8Rng) -> Node {
         // Where all nodes count from 1, programs that draw from their number draw the same.
-        let last_number = 100 + (random.next_u32() % 20_000) as i32;
+        let last_tid = 100 + (rng.next_u32() % 20_000) as i32;
         Node {
             machine,
-            folder,
+            dir,
             files,
             unix_names: UnixNames::default(),
             clock,
             disk: Disk::default(),
             ipc: Ipc::default(),
             log_inode: 0,
-            random,
-            lives: 0,
+            rng,
+            start_count: 0,
             main: None,
-            old_numbers: BTreeMap::new(),
+            exited_pids: BTreeMap::new(),
             paused: false,
             may_be_ready: false,
-            ran: false,
-            last_number,
+            has_run: false,
+            last_tid,
             next_port: 32768,
-            calls: 0,
-            direct: Grant::default(),
+            calls_this_instant: 0,
+            direct_budget: DirectCallBudget::default(),
             written_bytes: 0,
             lacks: Vec::new(),
             talk: None,
             interleaving: None,
-            counts: Vec::new(),
+            call_counts: Vec::new(),
         }
     }
 

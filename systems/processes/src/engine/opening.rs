@@ -13,17 +13,17 @@ use crate::engine::Engine;
 use crate::engine::connections::{Sockets, State};
 use crate::engine::processor;
 use crate::engine::sockets::ports::Role;
-use crate::engine::tasks::{Next, Wait};
+use crate::engine::tasks::{ResumeAction, Wait};
 use crate::error::Error;
 use crate::event::{End, Refusal};
 use crate::program::NodeId;
 
 /// More than a quarter of any send buffer: then the kernel does not call a socket writable.
-const FILLING: usize = 64 << 10;
+const FILLER_BYTES: usize = 64 << 10;
 
 impl Sockets {
     /// A program opens a connection on the socket of which this is a copy.
-    pub(crate) fn dials(
+    pub(crate) fn start_connect(
         &mut self,
         copy: &OwnedFd,
         node: NodeId,
@@ -31,28 +31,29 @@ impl Sockets {
         from: SocketAddr,
         to: SocketAddr,
     ) -> Result<End, Errno> {
-        let ours = self.join(copy)?;
-        let filled = send(copy.as_raw_fd(), &vec![0; FILLING], MsgFlags::MSG_DONTWAIT | MsgFlags::MSG_NOSIGNAL)?;
-        let end = self.add(node, from, to, ours, State::Dials(filled));
+        let engine_stream = self.connect_to_hub(copy)?;
+        let filler_bytes =
+            send(copy.as_raw_fd(), &vec![0; FILLER_BYTES], MsgFlags::MSG_DONTWAIT | MsgFlags::MSG_NOSIGNAL)?;
+        let end = self.add(node, from, to, engine_stream, State::Connecting(filler_bytes));
         self.ends.get_mut(&end).expect("the entry was inserted above").inode = inode;
         self.by_inode.entry(inode).and_modify(|socket| socket.role = Role::End(end));
         Ok(end)
     }
 
     /// The engine's end of a socket of which this is a copy.
-    pub(crate) fn join(&self, copy: &OwnedFd) -> Result<UnixStream, Errno> {
+    pub(crate) fn connect_to_hub(&self, copy: &OwnedFd) -> Result<UnixStream, Errno> {
         let hub = UnixAddr::new_abstract(format!("{}/hub", self.prefix).as_bytes())?;
         connect(copy.as_raw_fd(), &hub)?;
-        let (ours, _) = self.hub.accept().map_err(|error| as_errno(&error))?;
-        ours.set_nonblocking(true).map_err(|error| as_errno(&error))?;
-        Ok(ours)
+        let (engine_stream, _) = self.hub.accept().map_err(|error| to_errno(&error))?;
+        engine_stream.set_nonblocking(true).map_err(|error| to_errno(&error))?;
+        Ok(engine_stream)
     }
 
-    fn reach(&self, listener: u64) -> Result<UnixStream, Errno> {
+    fn connect_to_listener(&self, listener: u64) -> Result<UnixStream, Errno> {
         let flags = SockFlag::SOCK_CLOEXEC | SockFlag::SOCK_NONBLOCK;
-        let ours = socket(AddressFamily::Unix, SockType::Stream, flags, None)?;
-        connect(ours.as_raw_fd(), &self.name(listener)?)?;
-        Ok(ours.into())
+        let engine_stream = socket(AddressFamily::Unix, SockType::Stream, flags, None)?;
+        connect(engine_stream.as_raw_fd(), &self.abstract_address(listener)?)?;
+        Ok(engine_stream.into())
     }
 }
 
@@ -60,19 +61,22 @@ impl Engine {
     /// The connection that a program opened stands.
     pub fn connected(&mut self, end: End) -> Result<(), Error> {
         let Some(connection) = self.sockets.ends.get_mut(&end) else { return Ok(()) };
-        let (State::Dials(filled), Some(ours)) = (connection.state, &mut connection.ours) else { return Ok(()) };
-        ours.read_exact(&mut vec![0; filled]).map_err(Error::system("opening a connection"))?;
+        let (State::Connecting(filler_bytes), Some(engine_stream)) = (connection.state, &mut connection.engine_stream)
+        else {
+            return Ok(());
+        };
+        engine_stream.read_exact(&mut vec![0; filler_bytes]).map_err(Error::system("opening a connection"))?;
         connection.state = State::Open;
         let node = connection.node;
         self.sockets.watch(end)?;
-        self.answer_connect(end, node, 0);
+        self.complete_blocking_connect(end, node, 0);
         Ok(())
     }
 
     /// The connection that a program opened did not come about. To one that stood already this does nothing.
-    pub fn refuse(&mut self, end: End, why: Refusal) {
+    pub fn refuse(&mut self, end: End, reason: Refusal) {
         let Some(connection) = self.sockets.ends.get_mut(&end) else { return };
-        let error = match why {
+        let error = match reason {
             Refusal::Refused => Errno::ECONNREFUSED,
             Refusal::Unreachable => Errno::EHOSTUNREACH,
             Refusal::TimedOut => Errno::ETIMEDOUT,
@@ -82,40 +86,41 @@ impl Engine {
         }
         connection.state = State::Refused(error);
         connection.error = Some(error);
-        connection.ours = None;
+        connection.engine_stream = None;
         let node = connection.node;
-        self.answer_connect(end, node, -(error as i64));
+        self.complete_blocking_connect(end, node, -(error as i64));
     }
 
-    fn answer_connect(&mut self, end: End, node: NodeId, answer: i64) {
+    fn complete_blocking_connect(&mut self, end: End, node: NodeId, result: i64) {
         self.nodes[node.0].may_be_ready = true;
-        let waits = self
+        let waiter = self
             .tasks
             .threads
             .iter()
-            .find(|(_, thread)| matches!(thread.wait, Some(Wait::Connection(on)) if on == end));
-        let Some((&id, thread)) = waits else { return };
-        let number = processor::call(&thread.entry).1[0] as i32;
-        let copy = self.tasks.processes[&thread.process].descriptors.get(&number).and_then(|known| known.copy.clone());
+            .find(|(_, thread)| matches!(thread.wait, Some(Wait::Connection(awaited_end)) if awaited_end == end));
+        let Some((&id, thread)) = waiter else { return };
+        let fd = processor::decode_syscall(&thread.entry_registers).1[0] as i32;
+        let copy =
+            self.tasks.processes[&thread.process].descriptors.get(&fd).and_then(|descriptor| descriptor.copy.clone());
         if let Some(connection) = self.sockets.ends.get_mut(&end) {
-            connection.is_told = true;
+            connection.connect_reported = true;
             connection.error = None;
         }
         // What `connect` says is said.
         let _ = copy.map(|copy| getsockopt(&copy, SocketError));
-        self.wake(id, Next::Answer(answer));
+        self.wake(id, ResumeAction::Return(result));
     }
 
     /// Opens a connection to a program that listens on `port`, from somebody at `from`: for one that a program opened, the address in
     /// [`Event::Dials`](crate::Event::Dials), by which the engine knows that the two belong together, and lets the faster one wait.
     pub fn dial(&mut self, node: NodeId, port: u16, from: SocketAddrV4) -> Result<End, Refusal> {
-        let own = if from.ip().is_loopback() { *from.ip() } else { self.nodes[node.0].machine.address };
-        self.dial_at(node, SocketAddr::new(own.into(), port), from.into())
+        let local_ip = if from.ip().is_loopback() { *from.ip() } else { self.nodes[node.0].machine.address };
+        self.dial_at(node, SocketAddr::new(local_ip.into(), port), from.into())
     }
 
     /// Whether a node lost its power, and nothing has started since: it answers nobody.
     pub fn is_off(&self, node: NodeId) -> bool {
-        self.sockets.off.contains(&node) && !self.tasks.processes.values().any(|process| process.node == node)
+        self.sockets.powered_off.contains(&node) && !self.tasks.processes.values().any(|process| process.node == node)
     }
 
     /// The same for one of the addresses of the node.
@@ -123,26 +128,26 @@ impl Engine {
         if self.is_off(node) {
             return Err(Refusal::TimedOut);
         }
-        let (listener, ours) = loop {
-            let listener = self.sockets.responsible(node, (from, to), self.seed, |socket| socket.listens);
+        let (listener, engine_stream) = loop {
+            let listener = self.sockets.find_receiver(node, (from, to), self.seed, |socket| socket.is_listening);
             let listener = listener.ok_or(Refusal::Refused)?;
-            match self.sockets.reach(listener) {
-                Ok(ours) => break (listener, ours),
+            match self.sockets.connect_to_listener(listener) {
+                Ok(engine_stream) => break (listener, engine_stream),
                 // as many wait as the program allows
                 Err(Errno::EAGAIN) => return Err(Refusal::TimedOut),
                 // It is closed.
                 Err(_) => self.sockets.by_inode.remove(&listener),
             };
         };
-        let end = self.sockets.add(node, to, from, ours, State::Open);
-        self.sockets.pair(end, node, from);
-        self.sockets.arriving.entry(listener).or_default().push_back(end);
+        let end = self.sockets.add(node, to, from, engine_stream, State::Open);
+        self.sockets.link_peers(end, node, from);
+        self.sockets.accept_queues.entry(listener).or_default().push_back(end);
         self.sockets.watch(end).map_err(|_| Refusal::Refused)?;
         self.nodes[node.0].may_be_ready = true;
         Ok(end)
     }
 }
 
-fn as_errno(error: &io::Error) -> Errno {
+fn to_errno(error: &io::Error) -> Errno {
     error.raw_os_error().map_or(Errno::EIO, Errno::from_raw)
 }

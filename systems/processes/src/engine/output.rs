@@ -8,7 +8,7 @@ use std::os::unix::fs::MetadataExt;
 use std::path::PathBuf;
 
 use crate::engine::Engine;
-use crate::engine::vfs::Resolved;
+use crate::engine::vfs::ResolvedPath;
 use crate::program::NodeId;
 
 /// Its name in the node's folder.
@@ -24,7 +24,7 @@ impl Engine {
     /// The file to which a node's programs write their output and their errors, whatever they do with a file `log` of their own. It is
     /// there when the first was started.
     pub fn output(&self, node: NodeId) -> PathBuf {
-        self.nodes[node.0].system_folder().join(OUTPUT)
+        self.nodes[node.0].system_dir().join(OUTPUT)
     }
 
     /// Opens it for a program that starts.
@@ -32,26 +32,26 @@ impl Engine {
         let output = OpenOptions::new().create(true).append(true).open(self.output(node))?;
         self.nodes[node.0].log_inode = output.metadata()?.ino();
         self.nodes[node.0].disk.hides_log = true;
-        self.show_outputs();
+        self.link_logs();
         Ok(output)
     }
 
     /// Gives the output its name in the node's folder, unless something else has that. No program runs meanwhile.
-    pub(crate) fn show_outputs(&mut self) {
+    pub(crate) fn link_logs(&mut self) {
         for node in self.nodes.iter_mut().filter(|node| node.disk.hides_log) {
             node.disk.hides_log = false;
             // A program has its own, or the caller removed the folder.
-            let _ = fs::hard_link(node.system_folder().join(OUTPUT), node.folder.join(LOG));
+            let _ = fs::hard_link(node.system_dir().join(OUTPUT), node.dir.join(LOG));
         }
     }
 
     /// Removes the name `log` from the captured output when a program refers to that name. Returns whether the name was removed.
-    pub(crate) fn hide_output(&mut self, node: NodeId, file: &Resolved) -> bool {
+    pub(crate) fn hide_output(&mut self, node: NodeId, file: &ResolvedPath) -> bool {
         let node = &mut self.nodes[node.0];
         if node.disk.hides_log || file.logical.as_os_str().as_encoded_bytes() != VISIBLE_LOG.as_bytes() {
             return false;
         }
-        let log = node.folder.join(LOG);
+        let log = node.dir.join(LOG);
         let is_output = log.symlink_metadata().is_ok_and(|metadata| metadata.ino() == node.log_inode);
         node.disk.hides_log = is_output && fs::remove_file(log).is_ok();
         node.disk.hides_log

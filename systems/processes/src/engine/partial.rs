@@ -12,11 +12,11 @@ use nix::poll::PollFlags;
 use syscalls::Sysno as S;
 
 use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, Fault};
+use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::poll::is_ready;
 use crate::engine::processor::{self, Registers};
-use crate::engine::tasks::{After, Wait, Watched};
-use crate::engine::transfer::{fails_at_once, parts, set_nonblocking};
+use crate::engine::tasks::{ExitAction, Wait, WatchedFd};
+use crate::engine::transfer::{read_iovecs, returns_immediately, set_nonblocking};
 
 /// The progress of a transfer.
 #[derive(Clone, Copy, Debug)]
@@ -24,85 +24,93 @@ pub(crate) struct Partial {
     /// The number of bytes transferred so far, never zero.
     pub(crate) done: usize,
     /// Takes the next step, given `done`.
-    pub(crate) resume: fn(&mut Engine, &Call, usize) -> Result<Action, Fault>,
+    pub(crate) resume: fn(&mut Engine, &Call, usize) -> Result<Action, CallError>,
 }
 
 impl Engine {
     /// Takes the next step of the caller's transfer, if one is in progress.
-    pub(crate) fn resume_transfer(&mut self, call: &Call) -> Result<Option<Action>, Fault> {
-        let Some(Partial { done, resume }) = self.thread(call.thread).partial.take() else { return Ok(None) };
+    pub(crate) fn resume_transfer(&mut self, call: &Call) -> Result<Option<Action>, CallError> {
+        let Some(Partial { done, resume }) = self.thread(call.thread).partial_transfer.take() else { return Ok(None) };
         match resume(self, call, done) {
-            Err(Fault::Answer(_)) => Ok(Some(Action::Answer(done as i64))),
+            Err(CallError::Errno(_)) => Ok(Some(Action::Return(done as i64))),
             action => action.map(Some),
         }
     }
 
-    /// Lets the kernel write as much as fits. [`Engine::wrote`] continues with the rest.
-    pub(crate) fn write_when_ready(&mut self, call: &Call) -> Result<Action, Fault> {
-        self.write_when_ready_to(call, call.int(0))
+    /// Lets the kernel write as much as fits. [`Engine::finish_write_step`] continues with the rest.
+    pub(crate) fn write_when_ready(&mut self, call: &Call) -> Result<Action, CallError> {
+        self.write_when_ready_to(call, call.int_arg(0))
     }
 
-    /// Like [`Engine::write_when_ready`], for a call that writes to the descriptor `number`.
-    pub(crate) fn write_when_ready_to(&mut self, call: &Call, number: i32) -> Result<Action, Fault> {
-        self.write_step(call, number, call.entry)
+    /// Like [`Engine::write_when_ready`], for a call that writes to the descriptor `fd`.
+    pub(crate) fn write_when_ready_to(&mut self, call: &Call, fd: i32) -> Result<Action, CallError> {
+        self.write_step(call, fd, call.entry)
     }
 
     /// Executes the call in `registers` without blocking, once the descriptor is writable.
-    fn write_step(&mut self, call: &Call, number: i32, registers: Registers) -> Result<Action, Fault> {
-        let copy = self.copy(call, number)?;
-        let watched = vec![Watched { copy: copy.clone(), events: PollFlags::POLLOUT }];
-        if !is_ready(&watched) && !fails_at_once(call, &self.descriptor(call, number)?, &watched[0]) {
-            return Ok(Action::Wait(Wait::Ready(Rc::new(watched)), self.time_limit(call, true)));
+    fn write_step(&mut self, call: &Call, fd: i32, registers: Registers) -> Result<Action, CallError> {
+        let copy = self.copy_descriptor(call, fd)?;
+        let watched = vec![WatchedFd { copy: copy.clone(), events: PollFlags::POLLOUT }];
+        if !is_ready(&watched) && !returns_immediately(call, &self.descriptor(call, fd)?, &watched[0]) {
+            return Ok(Action::Wait(Wait::Ready(Rc::new(watched)), self.socket_deadline(call, true)));
         }
         set_nonblocking(&copy, true)?;
-        Ok(Action::Then(registers, After::Blocking { copy }))
+        Ok(Action::KernelThen(registers, ExitAction::Blocking { copy }))
     }
 
-    fn resume_write(&mut self, call: &Call, done: usize) -> Result<Action, Fault> {
-        let Some(rest) = rest(call, done as u64)? else { return Ok(Action::Answer(done as i64)) };
-        let action = self.write_step(call, call.int(0), rest)?;
-        self.thread(call.thread).partial = Some(Partial { done, resume: Engine::resume_write });
+    fn resume_write(&mut self, call: &Call, done: usize) -> Result<Action, CallError> {
+        let Some(remaining_call) = continuation_call(call, done as u64)? else {
+            return Ok(Action::Return(done as i64));
+        };
+        let action = self.write_step(call, call.int_arg(0), remaining_call)?;
+        self.thread(call.thread).partial_transfer = Some(Partial { done, resume: Engine::resume_write });
         Ok(action)
     }
 
     /// Handles the result of one step. The program gets its result when everything is written.
-    pub(crate) fn wrote(&mut self, call: &Call, copy: &Rc<OwnedFd>, result: i64) -> Result<Registers, Fault> {
-        let before = self.thread(call.thread).partial.take().map_or(0, |partial| partial.done);
+    pub(crate) fn finish_write_step(
+        &mut self,
+        call: &Call,
+        copy: &Rc<OwnedFd>,
+        result: i64,
+    ) -> Result<Registers, CallError> {
+        let previous_bytes = self.thread(call.thread).partial_transfer.take().map_or(0, |partial| partial.done);
         set_nonblocking(copy, false)?;
-        let done = before + usize::try_from(result).unwrap_or_default();
-        let continues =
-            result == -(Errno::EAGAIN as i64) || result > 0 && matches!(rest(call, done as u64), Ok(Some(_)));
+        let done = previous_bytes + usize::try_from(result).unwrap_or_default();
+        let continues = result == -(Errno::EAGAIN as i64)
+            || result > 0 && matches!(continuation_call(call, done as u64), Ok(Some(_)));
         if !continues {
-            return Ok(processor::ended(&call.entry, if done > 0 { done as i64 } else { result }));
+            return Ok(processor::finish_syscall(&call.entry, if done > 0 { done as i64 } else { result }));
         }
-        self.thread(call.thread).partial = (done > 0).then_some(Partial { done, resume: Engine::resume_write });
-        Ok(processor::again(&call.entry))
+        self.thread(call.thread).partial_transfer =
+            (done > 0).then_some(Partial { done, resume: Engine::resume_write });
+        Ok(processor::repeat_syscall(&call.entry))
     }
 }
 
 /// Returns the call that continues `call` after `done` bytes, or `None` if `call` is complete.
-fn rest(call: &Call, done: u64) -> Result<Option<Registers>, Errno> {
-    let [descriptor, address, count, fourth, ..] = call.args;
+fn continuation_call(call: &Call, done: u64) -> Result<Option<Registers>, Errno> {
+    let [fd, address, count, fourth, ..] = call.args;
     let (number, parts, flags) = match call.number {
         S::write => (S::write, vec![(address, count)], 0),
-        S::writev | S::pwritev2 => (S::write, parts(call.memory(), address, count)?, 0),
+        S::writev | S::pwritev2 => (S::write, read_iovecs(call.memory(), address, count)?, 0),
         S::sendto => (S::sendto, vec![(address, count)], fourth),
         S::sendmsg => {
-            let [iov, iovlen] = [16, 24].map(|field| call.memory().word(address + field));
-            (S::sendto, parts(call.memory(), iov?, iovlen?)?, count)
+            let [iov, iovlen] = [16, 24].map(|field| call.memory().read_u64(address + field));
+            (S::sendto, read_iovecs(call.memory(), iov?, iovlen?)?, count)
         }
         // The kernel advances the file offset itself.
-        S::sendfile => return Ok((done < fourth).then(|| call.with(|args| args[3] = fourth - done))),
+        S::sendfile => return Ok((done < fourth).then(|| call.with_args(|args| args[3] = fourth - done))),
         // The other calls may write less than requested.
         _ => return Ok(None),
     };
-    let mut skipped = done;
+    let mut bytes_to_skip = done;
     for (start, length) in parts {
-        if skipped < length {
-            let args = [descriptor, start + skipped, length - skipped, flags, 0, 0];
-            return Ok(Some(call.as_another(number, |old| *old = args)));
+        if bytes_to_skip < length {
+            let args = [fd, start + bytes_to_skip, length - bytes_to_skip, flags, 0, 0];
+            return Ok(Some(call.replace_with(number, |old| *old = args)));
         }
-        skipped -= length;
+        bytes_to_skip -= length;
     }
     Ok(None)
 }

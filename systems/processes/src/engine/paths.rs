@@ -9,10 +9,10 @@ use nix::libc::{self, AT_FDCWD};
 use syscalls::Sysno as S;
 
 use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, Fault};
+use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::processor::Registers;
-use crate::engine::tasks::After;
-use crate::engine::vfs::{Access, Caller, Copies, FinalLink, Layer, MountKind, Resolved};
+use crate::engine::tasks::ExitAction;
+use crate::engine::vfs::{Access, Caller, Copies, FinalLink, Layer, MountKind, ResolvedPath};
 
 /// Describes an argument of a system call that is a path.
 #[derive(Clone, Copy, Debug)]
@@ -30,50 +30,50 @@ pub(crate) struct Translated {
     /// The registers for the kernel, or `None` if the original arguments already name the right files.
     pub(crate) registers: Option<Registers>,
     /// The files, in the order of the arguments. An empty or null path has no file.
-    pub(crate) files: [Option<Resolved>; 2],
+    pub(crate) files: [Option<ResolvedPath>; 2],
 }
 
 impl Translated {
     /// Lets the kernel run the call, without stopping again unless the arguments must be restored.
     pub(crate) fn action(&self) -> Action {
-        self.registers.map_or(Action::Kernel, |registers| Action::Then(registers, After::Restore))
+        self.registers.map_or(Action::Kernel, |registers| Action::KernelThen(registers, ExitAction::Restore))
     }
 }
 
 impl Engine {
     /// Handles the calls that need nothing but the translation of their path.
-    pub(crate) fn handle_path(&mut self, call: &Call) -> Result<Action, Fault> {
+    pub(crate) fn handle_path(&mut self, call: &Call) -> Result<Action, CallError> {
         Ok(self.translate_paths(call)?.action())
     }
 
     /// Handles `access` and its variants. Host files are writable, because a write goes to a private copy.
-    pub(crate) fn handle_access(&mut self, call: &Call) -> Result<Action, Fault> {
+    pub(crate) fn handle_access(&mut self, call: &Call) -> Result<Action, CallError> {
         let mut translated = self.translate_paths(call)?;
-        let mode = if call.number == S::access { 1 } else { 2 };
+        let mode_index = if call.number == S::access { 1 } else { 2 };
         if let [Some(file), _] = &translated.files
-            && call.int(mode) & libc::W_OK != 0
+            && call.int_arg(mode_index) & libc::W_OK != 0
             && file.layer() == Layer::Host
             && !matches!(self.node(call).files.mount_kind(&file.logical), MountKind::Kernel | MountKind::Shared)
         {
-            let (_, args) = crate::engine::processor::call(&translated.registers.unwrap_or(call.entry));
+            let (_, args) = crate::engine::processor::decode_syscall(&translated.registers.unwrap_or(call.entry));
             let translated_call = Call { args, ..*call };
-            translated.registers = Some(translated_call.with(|args| args[mode] &= !(libc::W_OK as u64)));
+            translated.registers = Some(translated_call.with_args(|args| args[mode_index] &= !(libc::W_OK as u64)));
         }
         Ok(translated.action())
     }
 
     /// Returns the registers with which the kernel acts on the node's version of every file that the call names.
-    pub(crate) fn translated_registers(&mut self, call: &Call) -> Result<Registers, Fault> {
+    pub(crate) fn translated_registers(&mut self, call: &Call) -> Result<Registers, CallError> {
         Ok(self.translate_paths(call)?.registers.unwrap_or(call.entry))
     }
 
     /// Resolves the paths of a call, and copies the files that the call modifies to the private layer.
-    pub(crate) fn translate_paths(&mut self, call: &Call) -> Result<Translated, Fault> {
+    pub(crate) fn translate_paths(&mut self, call: &Call) -> Result<Translated, CallError> {
         let arguments = path_arguments(call)?;
         let mut files = [None, None];
         for (argument, file) in arguments.into_iter().flatten().zip(&mut files) {
             let address = call.args[argument.index];
-            let path = if address == 0 { Vec::new() } else { call.memory().text(address)? };
+            let path = if address == 0 { Vec::new() } else { call.memory().read_c_string(address)? };
             if !path.is_empty() {
                 let resolved = self.resolve_argument(call, argument, &path)?;
                 *file = Some(self.prepare_access(call, resolved, argument.access)?);
@@ -84,7 +84,7 @@ impl Engine {
         if let [Some(from), Some(to)] = &files {
             // A hard link or a rename would make a shared file subject to this node's power losses.
             let is_shared =
-                |file: &Resolved| self.nodes[call.node.0].files.mount_kind(&file.logical) == MountKind::Shared;
+                |file: &ResolvedPath| self.nodes[call.node.0].files.mount_kind(&file.logical) == MountKind::Shared;
             if is_shared(from) != is_shared(to) {
                 return Err(Errno::EXDEV.into());
             }
@@ -93,7 +93,7 @@ impl Engine {
     }
 
     /// Prepares the file behind `dirfd` for a call that modifies it. Returns a file if the kernel must be given its path.
-    fn prepare_descriptor(&mut self, call: &Call, argument: PathArgument) -> Result<Option<Resolved>, Fault> {
+    fn prepare_descriptor(&mut self, call: &Call, argument: PathArgument) -> Result<Option<ResolvedPath>, CallError> {
         if argument.dirfd != AT_FDCWD {
             return self.reopen_privately(call, argument.dirfd).map(|()| None);
         }
@@ -106,8 +106,8 @@ impl Engine {
         &mut self,
         call: &Call,
         arguments: [Option<PathArgument>; 2],
-        files: [Option<Resolved>; 2],
-    ) -> Result<Translated, Fault> {
+        files: [Option<ResolvedPath>; 2],
+    ) -> Result<Translated, CallError> {
         let (mut paths, mut offsets) = (Vec::new(), Vec::new());
         for (argument, file) in arguments.into_iter().flatten().zip(&files) {
             if let Some(file) = file.as_ref().filter(|file| file.needs_rewrite()) {
@@ -118,8 +118,9 @@ impl Engine {
         if offsets.is_empty() {
             return Ok(Translated { registers: None, files });
         }
-        let start = self.node(call).clock.try_note(&paths)?;
-        let registers = call.with(|args| offsets.into_iter().for_each(|(index, offset)| args[index] = start + offset));
+        let start = self.node(call).clock.try_write_scratch(&paths)?;
+        let registers =
+            call.with_args(|args| offsets.into_iter().for_each(|(index, offset)| args[index] = start + offset));
         Ok(Translated { registers: Some(registers), files })
     }
 
@@ -129,7 +130,7 @@ impl Engine {
         call: &Call,
         argument: PathArgument,
         path: &[u8],
-    ) -> Result<Resolved, Errno> {
+    ) -> Result<ResolvedPath, Errno> {
         let file = self.resolve(call, argument.dirfd, path, argument.final_link)?;
         if self.hide_output(call.node, &file) {
             return self.resolve(call, argument.dirfd, path, argument.final_link);
@@ -144,7 +145,7 @@ impl Engine {
         dirfd: i32,
         path: &[u8],
         final_link: FinalLink,
-    ) -> Result<Resolved, Errno> {
+    ) -> Result<ResolvedPath, Errno> {
         if path.is_empty() {
             return Err(Errno::ENOENT);
         }
@@ -153,9 +154,9 @@ impl Engine {
             return Ok(program);
         }
         let start = if path[0] == b'/' { PathBuf::from("/") } else { start_directory(call, dirfd)? };
-        let real_id = |number| self.tasks.host_tid(call.node, number).ok();
-        let caller = Caller { pid: self.tasks.processes[&call.process].pid, tid: call.tid, real_id: &real_id };
-        match self.listed_in_place_of(call.node, &start) {
+        let real_id = |virtual_tid| self.tasks.host_tid(call.node, virtual_tid).ok();
+        let caller = Caller { pid: self.tasks.processes[&call.process].pid, tid: call.tid, host_id: &real_id };
+        match self.proc_path_for_listing(call.node, &start) {
             Some(directory) => {
                 let path = [directory.as_os_str().as_bytes(), b"/", path].concat();
                 Ok(node.files.resolve(caller, &start, &path, final_link)?.always_rewritten())
@@ -166,9 +167,9 @@ impl Engine {
 
     /// Returns the real path of the call's first path argument, for looking at the file after the call has run.
     pub(crate) fn real_path_of(&self, call: &Call) -> Result<PathBuf, Errno> {
-        let [Some(argument), _] = path_arguments(call)? else { return Ok(descriptor_path(call, call.int(0))) };
+        let [Some(argument), _] = path_arguments(call)? else { return Ok(descriptor_path(call, call.int_arg(0))) };
         let address = call.args[argument.index];
-        let path = if address == 0 { Vec::new() } else { call.memory().text(address)? };
+        let path = if address == 0 { Vec::new() } else { call.memory().read_c_string(address)? };
         match (path.is_empty(), argument.dirfd) {
             (true, AT_FDCWD) => Ok(self.resolve(call, AT_FDCWD, b".", FinalLink::Follow)?.path()),
             (true, fd) => Ok(descriptor_path(call, fd)),
@@ -177,11 +178,16 @@ impl Engine {
     }
 
     /// Makes a file ready for an access, and tells the disk model about the copies that this took.
-    pub(crate) fn prepare_access(&mut self, call: &Call, file: Resolved, access: Access) -> Result<Resolved, Fault> {
+    pub(crate) fn prepare_access(
+        &mut self,
+        call: &Call,
+        file: ResolvedPath,
+        access: Access,
+    ) -> Result<ResolvedPath, CallError> {
         let budget_bytes = self.bounds.written_bytes.saturating_sub(self.node(call).written_bytes);
         let mut copies = Copies::new(budget_bytes);
         let node = self.node(call);
-        let prepared = node.files.prepare(file, access, &mut copies);
+        let prepared = node.files.prepare_for_access(file, access, &mut copies);
         for (original, copy) in &copies.files {
             node.disk.add_copy(original, copy);
         }
@@ -194,8 +200,8 @@ impl Engine {
 /// Returns the real path of the directory at which a relative path starts.
 fn start_directory(call: &Call, dirfd: i32) -> Result<PathBuf, Errno> {
     let link = if dirfd == AT_FDCWD { format!("/proc/{}/cwd", call.tid).into() } else { descriptor_path(call, dirfd) };
-    let real = fs::read_link(&link).map_err(|_| Errno::EBADF)?;
-    if dirfd == AT_FDCWD || link.is_dir() { Ok(real) } else { Err(Errno::ENOTDIR) }
+    let real_path = fs::read_link(&link).map_err(|_| Errno::EBADF)?;
+    if dirfd == AT_FDCWD || link.is_dir() { Ok(real_path) } else { Err(Errno::ENOTDIR) }
 }
 
 fn descriptor_path(call: &Call, fd: i32) -> PathBuf {
@@ -204,9 +210,9 @@ fn descriptor_path(call: &Call, fd: i32) -> PathBuf {
 
 /// Returns whether an empty path, or a null pointer at this address, makes the call act on its directory descriptor.
 fn acts_on_descriptor(call: &Call, address: u64) -> bool {
-    let allows_empty = |flags: usize| call.int(flags) & libc::AT_EMPTY_PATH != 0;
+    let allows_empty = |flags: usize| call.int_arg(flags) & libc::AT_EMPTY_PATH != 0;
     match call.number {
-        S::utimensat | S::futimesat if address == 0 => call.int(0) != AT_FDCWD,
+        S::utimensat | S::futimesat if address == 0 => call.int_arg(0) != AT_FDCWD,
         S::utimensat => allows_empty(3),
         S::fchownat | S::linkat => allows_empty(4),
         _ => false,
@@ -216,21 +222,21 @@ fn acts_on_descriptor(call: &Call, address: u64) -> bool {
 /// Returns the flags of a call that opens a file.
 pub(crate) fn open_flags(call: &Call) -> Result<i32, Errno> {
     Ok(match call.number {
-        S::open => call.int(1),
-        S::openat => call.int(2),
+        S::open => call.int_arg(1),
+        S::openat => call.int_arg(2),
         S::creat => libc::O_CREAT | libc::O_WRONLY | libc::O_TRUNC,
-        _ => call.memory().half(call.args[2])? as i32,
+        _ => call.memory().read_u32(call.args[2])? as i32,
     })
 }
 
 fn open_access(flags: i32) -> (FinalLink, Access) {
-    let has = |flag: i32| flags & flag == flag;
-    let final_link = if has(libc::O_NOFOLLOW) { FinalLink::NoFollow } else { FinalLink::Follow };
-    if has(libc::O_PATH) {
+    let has_flag = |flag: i32| flags & flag == flag;
+    let final_link = if has_flag(libc::O_NOFOLLOW) { FinalLink::NoFollow } else { FinalLink::Follow };
+    if has_flag(libc::O_PATH) {
         (final_link, Access::Read)
-    } else if has(libc::O_TMPFILE) {
+    } else if has_flag(libc::O_TMPFILE) {
         (final_link, Access::Modify)
-    } else if has(libc::O_CREAT | libc::O_EXCL) {
+    } else if has_flag(libc::O_CREAT | libc::O_EXCL) {
         (FinalLink::Never, Access::Create)
     } else if flags & (libc::O_ACCMODE | libc::O_CREAT | libc::O_TRUNC) != 0 {
         (final_link, Access::Write)
@@ -244,49 +250,53 @@ pub(crate) fn path_arguments(call: &Call) -> Result<[Option<PathArgument>; 2], E
     use Access::{Create, Modify, Move, Read, RemoveDirectory, Replace, Unlink, Watch, Write};
     use FinalLink::{Follow, Never, NoFollow};
 
-    let plain = |index, (final_link, access)| Some(PathArgument { dirfd: AT_FDCWD, index, final_link, access });
-    let at = |index: usize, (final_link, access)| {
-        Some(PathArgument { dirfd: call.int(index - 1), index, final_link, access })
+    let cwd_relative = |index, (final_link, access)| Some(PathArgument { dirfd: AT_FDCWD, index, final_link, access });
+    let dirfd_relative = |index: usize, (final_link, access)| {
+        Some(PathArgument { dirfd: call.int_arg(index - 1), index, final_link, access })
     };
-    let has = |index: usize, flag: i32| call.int(index) & flag != 0;
-    let by_flags = |index| if has(index, libc::AT_SYMLINK_NOFOLLOW) { NoFollow } else { Follow };
+    let has_flag = |index: usize, flag: i32| call.int_arg(index) & flag != 0;
+    let final_link_from_flags = |index| if has_flag(index, libc::AT_SYMLINK_NOFOLLOW) { NoFollow } else { Follow };
     let first = match call.number {
-        S::rename => return Ok([plain(0, (Never, Move)), plain(1, (Never, Replace))]),
+        S::rename => return Ok([cwd_relative(0, (Never, Move)), cwd_relative(1, (Never, Replace))]),
         S::renameat | S::renameat2 => {
             let target = match call.number {
-                S::renameat2 if has(4, libc::RENAME_EXCHANGE as i32) => Move,
-                S::renameat2 if has(4, libc::RENAME_NOREPLACE as i32) => Create,
+                S::renameat2 if has_flag(4, libc::RENAME_EXCHANGE as i32) => Move,
+                S::renameat2 if has_flag(4, libc::RENAME_NOREPLACE as i32) => Create,
                 _ => Replace,
             };
-            return Ok([at(1, (Never, Move)), at(3, (Never, target))]);
+            return Ok([dirfd_relative(1, (Never, Move)), dirfd_relative(3, (Never, target))]);
         }
-        S::link => return Ok([plain(0, (NoFollow, Modify)), plain(1, (Never, Create))]),
+        S::link => return Ok([cwd_relative(0, (NoFollow, Modify)), cwd_relative(1, (Never, Create))]),
         S::linkat => {
-            let final_link = if has(4, libc::AT_SYMLINK_FOLLOW) { Follow } else { NoFollow };
-            return Ok([at(1, (final_link, Modify)), at(3, (Never, Create))]);
+            let final_link = if has_flag(4, libc::AT_SYMLINK_FOLLOW) { Follow } else { NoFollow };
+            return Ok([dirfd_relative(1, (final_link, Modify)), dirfd_relative(3, (Never, Create))]);
         }
-        S::open | S::creat => plain(0, open_access(open_flags(call)?)),
-        S::openat | S::openat2 => at(1, open_access(open_flags(call)?)),
-        S::stat | S::statfs | S::access | S::chdir | S::getxattr | S::listxattr => plain(0, (Follow, Read)),
-        S::lstat | S::readlink | S::lgetxattr | S::llistxattr => plain(0, (NoFollow, Read)),
-        S::faccessat => at(1, (Follow, Read)),
-        S::readlinkat => at(1, (NoFollow, Read)),
-        S::newfstatat | S::faccessat2 => at(1, (by_flags(3), Read)),
-        S::statx => at(1, (by_flags(2), Read)),
-        S::inotify_add_watch => plain(1, (if has(2, libc::IN_DONT_FOLLOW as i32) { NoFollow } else { Follow }, Watch)),
-        S::truncate => plain(0, (Follow, Write)),
-        S::chmod | S::chown | S::utime | S::utimes | S::setxattr | S::removexattr => plain(0, (Follow, Modify)),
-        S::lchown | S::lsetxattr | S::lremovexattr => plain(0, (NoFollow, Modify)),
-        S::fchmodat | S::futimesat => at(1, (Follow, Modify)),
-        S::utimensat => at(1, (by_flags(3), Modify)),
-        S::fchownat => at(1, (by_flags(4), Modify)),
-        S::mkdir | S::mknod => plain(0, (Never, Create)),
-        S::mkdirat | S::mknodat => at(1, (Never, Create)),
-        S::symlink => plain(1, (Never, Create)),
-        S::symlinkat => at(2, (Never, Create)),
-        S::unlink => plain(0, (Never, Unlink)),
-        S::rmdir => plain(0, (Never, RemoveDirectory)),
-        S::unlinkat => at(1, (Never, if has(2, libc::AT_REMOVEDIR) { RemoveDirectory } else { Unlink })),
+        S::open | S::creat => cwd_relative(0, open_access(open_flags(call)?)),
+        S::openat | S::openat2 => dirfd_relative(1, open_access(open_flags(call)?)),
+        S::stat | S::statfs | S::access | S::chdir | S::getxattr | S::listxattr => cwd_relative(0, (Follow, Read)),
+        S::lstat | S::readlink | S::lgetxattr | S::llistxattr => cwd_relative(0, (NoFollow, Read)),
+        S::faccessat => dirfd_relative(1, (Follow, Read)),
+        S::readlinkat => dirfd_relative(1, (NoFollow, Read)),
+        S::newfstatat | S::faccessat2 => dirfd_relative(1, (final_link_from_flags(3), Read)),
+        S::statx => dirfd_relative(1, (final_link_from_flags(2), Read)),
+        S::inotify_add_watch => {
+            cwd_relative(1, (if has_flag(2, libc::IN_DONT_FOLLOW as i32) { NoFollow } else { Follow }, Watch))
+        }
+        S::truncate => cwd_relative(0, (Follow, Write)),
+        S::chmod | S::chown | S::utime | S::utimes | S::setxattr | S::removexattr => cwd_relative(0, (Follow, Modify)),
+        S::lchown | S::lsetxattr | S::lremovexattr => cwd_relative(0, (NoFollow, Modify)),
+        S::fchmodat | S::futimesat => dirfd_relative(1, (Follow, Modify)),
+        S::utimensat => dirfd_relative(1, (final_link_from_flags(3), Modify)),
+        S::fchownat => dirfd_relative(1, (final_link_from_flags(4), Modify)),
+        S::mkdir | S::mknod => cwd_relative(0, (Never, Create)),
+        S::mkdirat | S::mknodat => dirfd_relative(1, (Never, Create)),
+        S::symlink => cwd_relative(1, (Never, Create)),
+        S::symlinkat => dirfd_relative(2, (Never, Create)),
+        S::unlink => cwd_relative(0, (Never, Unlink)),
+        S::rmdir => cwd_relative(0, (Never, RemoveDirectory)),
+        S::unlinkat => {
+            dirfd_relative(1, (Never, if has_flag(2, libc::AT_REMOVEDIR) { RemoveDirectory } else { Unlink }))
+        }
         S::fstat | S::fstatfs | S::ftruncate | S::fchmod | S::fchown => None,
         other => unreachable!("{other} is routed to a path handler but its arguments are not described"),
     };

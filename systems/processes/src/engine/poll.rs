@@ -9,50 +9,50 @@ use std::os::fd::AsFd;
 use syscalls::Sysno as S;
 
 use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, Fault};
+use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::memory::Memory;
-use crate::engine::tasks::{After, Thread, ThreadId, Wait, Watched};
+use crate::engine::tasks::{ExitAction, Thread, ThreadId, Wait, WatchedFd};
 
 /// So many looks without waiting are free, while each finds nothing; then each is a wait, for time must pass in a busy loop.
-pub(crate) const FREE_LOOKS: u32 = 100;
+pub(crate) const FREE_EMPTY_POLLS: u32 = 100;
 
 /// Input gives so many free looks back.
-const FREE_AFTER_INPUT: u32 = 8;
+const FREE_POLLS_AFTER_INPUT: u32 = 8;
 
 /// The longest wait that stands for a look without waiting.
-const LONGEST_LOOK: Duration = Duration::from_millis(10);
+const MAX_POLL_BACKOFF: Duration = Duration::from_millis(10);
 
 /// `select` takes no more descriptors.
-const SET_BITS: usize = 1024;
+const FD_SETSIZE: usize = 1024;
 
 impl Engine {
-    pub(crate) fn handle_poll(&mut self, call: &Call) -> Result<Action, Fault> {
-        let timeout = timeout(call)?;
-        let mask = mask(call)?;
+    pub(crate) fn handle_poll(&mut self, call: &Call) -> Result<Action, CallError> {
+        let timeout = read_timeout(call)?;
+        let sigmask = read_sigmask(call)?;
         let watched = match call.number {
             S::epoll_wait | S::epoll_pwait | S::epoll_pwait2 => {
-                vec![Watched { copy: self.copy(call, call.int(0))?, events: PollFlags::POLLIN }]
+                vec![WatchedFd { copy: self.copy_descriptor(call, call.int_arg(0))?, events: PollFlags::POLLIN }]
             }
             S::poll | S::ppoll => self.watched_by_poll(call)?,
             _ => self.watched_by_select(call)?,
         };
-        let ready = is_ready(&watched) || self.settle_loopback(call)? && is_ready(&watched);
+        let ready = is_ready(&watched) || self.flush_loopback(call)? && is_ready(&watched);
         let thread = self.thread(call.thread);
         if ready {
-            thread.empty_looks = thread.empty_looks.min(FREE_LOOKS - FREE_AFTER_INPUT);
-            return self.count_down(call, timeout, watched);
+            thread.empty_polls = thread.empty_polls.min(FREE_EMPTY_POLLS - FREE_POLLS_AFTER_INPUT);
+            return self.complete_ready_poll(call, timeout, watched);
         }
         let timeout = if timeout == Some(Duration::ZERO) {
-            match look(thread) {
+            match charge_empty_poll(thread) {
                 Duration::ZERO => return Ok(Action::Kernel),
                 wait => Some(wait),
             }
         } else {
-            thread.empty_looks = 0;
+            thread.empty_polls = 0;
             timeout
         };
-        thread.mask = mask;
-        if mask.is_some() && self.process(call).has_pending_signal {
+        thread.wait_sigmask = sigmask;
+        if sigmask.is_some() && self.process(call).has_pending_signal {
             // The mask may unblock the signal, which then ends the wait at once.
             self.signals.mark(call.process);
         }
@@ -61,154 +61,157 @@ impl Engine {
 
     /// Something is ready. `select` and the call that the C library makes for it say how much is left of their time, which the kernel would
     /// say in real time.
-    fn count_down(&mut self, call: &Call, timeout: Option<Duration>, watched: Vec<Watched>) -> Result<Action, Fault> {
-        let counts = matches!(call.number, S::select | S::pselect6);
-        let Some(timeout) = timeout.filter(|_| counts) else {
+    fn complete_ready_poll(
+        &mut self,
+        call: &Call,
+        timeout: Option<Duration>,
+        watched: Vec<WatchedFd>,
+    ) -> Result<Action, CallError> {
+        let updates_timeout = matches!(call.number, S::select | S::pselect6);
+        let Some(timeout) = timeout.filter(|_| updates_timeout) else {
             return Ok(if timeout == Some(Duration::ZERO) {
                 Action::Kernel
             } else {
                 self.approve_ready(call, watched)
             });
         };
-        let waited_until = self.tasks.threads[&call.thread].waited_until;
-        let left = waited_until.map_or(timeout, |until| until.saturating_sub(self.time.now()).min(timeout));
-        let write = if call.number == S::select { Memory::write_timeval } else { Memory::write_timespec };
-        write(call.memory(), call.args[4], left)?;
-        let at_once = self.node(call).clock.note(&[0; 16]);
-        Ok(Action::Then(call.with(|args| args[4] = at_once), After::Restore))
+        let waited_until = self.tasks.threads[&call.thread].previous_deadline;
+        let remaining = waited_until.map_or(timeout, |until| until.saturating_sub(self.time.now()).min(timeout));
+        let write_timeout = if call.number == S::select { Memory::write_timeval } else { Memory::write_timespec };
+        write_timeout(call.memory(), call.args[4], remaining)?;
+        let zero_timeout_address = self.node(call).clock.write_scratch(&[0; 16]);
+        Ok(Action::KernelThen(call.with_args(|args| args[4] = zero_timeout_address), ExitAction::Restore))
     }
 
-    fn watched_by_poll(&mut self, call: &Call) -> Result<Vec<Watched>, Fault> {
-        let count = usize::try_from(call.args[1]).ok().filter(|&count| count <= 65536).ok_or(Errno::EINVAL)?;
-        let entries = call.memory().bytes(call.args[0], count * 8)?;
+    fn watched_by_poll(&mut self, call: &Call) -> Result<Vec<WatchedFd>, CallError> {
+        let nfds = usize::try_from(call.args[1]).ok().filter(|&nfds| nfds <= 65536).ok_or(Errno::EINVAL)?;
+        let entries = call.memory().read_bytes(call.args[0], nfds * 8)?;
         let mut watched = Vec::new();
         for entry in entries.chunks_exact(8) {
-            let number = i32::from_le_bytes([entry[0], entry[1], entry[2], entry[3]]);
+            let fd = i32::from_le_bytes([entry[0], entry[1], entry[2], entry[3]]);
             let events = PollFlags::from_bits_retain(i16::from_le_bytes([entry[4], entry[5]]));
-            if number >= 0 {
-                match self.copy(call, number) {
-                    Ok(copy) => watched.push(Watched { copy, events }),
+            if fd >= 0 {
+                match self.copy_descriptor(call, fd) {
+                    Ok(copy) => watched.push(WatchedFd { copy, events }),
                     // The kernel reports a closed descriptor at once.
-                    Err(Fault::Answer(Errno::EBADF)) => {
-                        return Ok(vec![Watched {
+                    Err(CallError::Errno(Errno::EBADF)) => {
+                        return Ok(vec![WatchedFd {
                             copy: self.descriptor_channel.always_ready(),
                             events: PollFlags::POLLIN,
                         }]);
                     }
-                    Err(fault) => return Err(fault),
+                    Err(error) => return Err(error),
                 }
             }
         }
         Ok(watched)
     }
 
-    fn watched_by_select(&mut self, call: &Call) -> Result<Vec<Watched>, Fault> {
-        let count = (call.args[0] as usize).min(SET_BITS);
-        let kinds = [(1, PollFlags::POLLIN), (2, PollFlags::POLLOUT), (3, PollFlags::POLLPRI)];
-        let mut events = vec![PollFlags::empty(); count];
-        for (argument, kind) in kinds.into_iter().filter(|&(argument, _)| call.args[argument] != 0) {
-            let set = call.memory().bytes(call.args[argument], set_bytes(count))?;
-            for (number, events) in
-                events.iter_mut().enumerate().filter(|(number, _)| set[number / 8] >> (number % 8) & 1 == 1)
-            {
-                let _ = number;
-                *events |= kind;
+    fn watched_by_select(&mut self, call: &Call) -> Result<Vec<WatchedFd>, CallError> {
+        let nfds = (call.args[0] as usize).min(FD_SETSIZE);
+        let set_arguments = [(1, PollFlags::POLLIN), (2, PollFlags::POLLOUT), (3, PollFlags::POLLPRI)];
+        let mut events = vec![PollFlags::empty(); nfds];
+        for (argument, event) in set_arguments.into_iter().filter(|&(argument, _)| call.args[argument] != 0) {
+            let set = call.memory().read_bytes(call.args[argument], fd_set_bytes(nfds))?;
+            for (fd, events) in events.iter_mut().enumerate().filter(|(fd, _)| set[fd / 8] >> (fd % 8) & 1 == 1) {
+                let _ = fd;
+                *events |= event;
             }
         }
         let mut watched = Vec::new();
-        for (number, events) in events.into_iter().enumerate().filter(|(_, events)| !events.is_empty()) {
-            watched.push(Watched { copy: self.copy(call, number as i32)?, events });
+        for (fd, events) in events.into_iter().enumerate().filter(|(_, events)| !events.is_empty()) {
+            watched.push(WatchedFd { copy: self.copy_descriptor(call, fd as i32)?, events });
         }
         Ok(watched)
     }
 }
 
 /// The signals that the call blocks while it waits, if it says.
-fn mask(call: &Call) -> Result<Option<u64>, Errno> {
+fn read_sigmask(call: &Call) -> Result<Option<u64>, Errno> {
     let address = match call.number {
         S::epoll_pwait | S::epoll_pwait2 => call.args[4],
         S::ppoll => call.args[3],
         // the address of an address
-        S::pselect6 if call.args[5] != 0 => call.memory().word(call.args[5])?,
+        S::pselect6 if call.args[5] != 0 => call.memory().read_u64(call.args[5])?,
         _ => 0,
     };
-    if address == 0 { Ok(None) } else { call.memory().word(address).map(Some) }
+    if address == 0 { Ok(None) } else { call.memory().read_u64(address).map(Some) }
 }
 
-fn set_bytes(count: usize) -> usize {
-    count.div_ceil(64) * 8
+fn fd_set_bytes(nfds: usize) -> usize {
+    nfds.div_ceil(64) * 8
 }
 
 /// How long the call waits: nothing is for ever.
-fn timeout(call: &Call) -> Result<Option<Duration>, Errno> {
+fn read_timeout(call: &Call) -> Result<Option<Duration>, Errno> {
     let memory = call.memory();
     let milliseconds = |value: u64| u64::try_from(value as i32).ok().map(Duration::from_millis);
-    let time = |address| if address == 0 { Ok(None) } else { memory.timespec(address).map(Some) };
+    let timespec_at = |address| if address == 0 { Ok(None) } else { memory.read_timespec(address).map(Some) };
     match call.number {
         S::epoll_wait | S::epoll_pwait => Ok(milliseconds(call.args[3])),
-        S::epoll_pwait2 => time(call.args[3]),
+        S::epoll_pwait2 => timespec_at(call.args[3]),
         S::poll => Ok(milliseconds(call.args[2])),
-        S::ppoll => time(call.args[2]),
-        S::select if call.args[4] != 0 => memory.timeval(call.args[4]).map(Some),
+        S::ppoll => timespec_at(call.args[2]),
+        S::select if call.args[4] != 0 => memory.read_timeval(call.args[4]).map(Some),
         S::select => Ok(None),
-        _ => time(call.args[4]),
+        _ => timespec_at(call.args[4]),
     }
 }
 
 /// The wait that stands for a look without waiting.
-fn look(thread: &mut Thread) -> Duration {
-    thread.empty_looks += 1;
-    match thread.empty_looks.checked_sub(FREE_LOOKS + 1) {
+fn charge_empty_poll(thread: &mut Thread) -> Duration {
+    thread.empty_polls += 1;
+    match thread.empty_polls.checked_sub(FREE_EMPTY_POLLS + 1) {
         None => Duration::ZERO,
-        Some(more) => LONGEST_LOOK.min(Duration::from_millis(1 << more.min(10))),
+        Some(excess_polls) => MAX_POLL_BACKOFF.min(Duration::from_millis(1 << excess_polls.min(10))),
     }
 }
 
 /// The kernel takes as many descriptors at once as this process may have open, which is 1024 on most machines.
-const AT_ONCE: usize = 512;
+const POLL_BATCH_SIZE: usize = 512;
 
 /// Whether one of the descriptors is ready.
-pub(crate) fn is_ready(watched: &[Watched]) -> bool {
-    if let [one] = watched {
-        let mut polled = [PollFd::new(one.copy.as_fd(), one.events)];
+pub(crate) fn is_ready(watched: &[WatchedFd]) -> bool {
+    if let [single] = watched {
+        let mut polled = [PollFd::new(single.copy.as_fd(), single.events)];
         return poll(&mut polled, PollTimeout::ZERO).is_ok_and(|ready| ready > 0);
     }
-    are_ready(&watched.iter().collect::<Vec<_>>()).contains(&true)
+    poll_each(&watched.iter().collect::<Vec<_>>()).contains(&true)
 }
 
 /// Which of the descriptors are ready.
-pub(crate) fn are_ready(watched: &[&Watched]) -> Vec<bool> {
-    let ready = |some: &[&Watched]| {
+pub(crate) fn poll_each(watched: &[&WatchedFd]) -> Vec<bool> {
+    let ready = |batch: &[&WatchedFd]| {
         let mut polled: Vec<PollFd> =
-            some.iter().map(|watched| PollFd::new(watched.copy.as_fd(), watched.events)).collect();
-        let any = poll(&mut polled, PollTimeout::ZERO).is_ok_and(|ready| ready > 0);
-        polled.iter().map(|polled| any && polled.any().unwrap_or(true)).collect::<Vec<bool>>()
+            batch.iter().map(|watched| PollFd::new(watched.copy.as_fd(), watched.events)).collect();
+        let any_ready = poll(&mut polled, PollTimeout::ZERO).is_ok_and(|ready| ready > 0);
+        polled.iter().map(|polled| any_ready && polled.any().unwrap_or(true)).collect::<Vec<bool>>()
     };
-    watched.chunks(AT_ONCE).flat_map(ready).collect()
+    watched.chunks(POLL_BATCH_SIZE).flat_map(ready).collect()
 }
 
 impl Engine {
     /// What a call answers that waited for a descriptor until its time was over.
-    pub(crate) fn nothing_came(&mut self, id: ThreadId) -> i64 {
-        match self.thread(id).partial.take() {
+    pub(crate) fn timeout_result(&mut self, id: ThreadId) -> i64 {
+        match self.thread(id).partial_transfer.take() {
             Some(partial) => partial.done as i64,
-            None => nothing_found(&self.tasks.threads[&id]).map_or_else(|error| -(error as i64), |()| 0),
+            None => clear_poll_results(&self.tasks.threads[&id]).map_or_else(|error| -(error as i64), |()| 0),
         }
     }
 }
 
 /// What a call leaves behind that found nothing until its time was over.
-fn nothing_found(thread: &Thread) -> Result<(), Errno> {
+fn clear_poll_results(thread: &Thread) -> Result<(), Errno> {
     let memory = Memory(thread.tid);
-    let (number, args) = crate::engine::processor::call(&thread.entry);
+    let (number, args) = crate::engine::processor::decode_syscall(&thread.entry_registers);
     match S::new(number as usize) {
         Some(S::poll | S::ppoll) => (0..args[1]).try_for_each(|entry| memory.write(args[0] + entry * 8 + 6, &[0, 0])),
         Some(S::select | S::pselect6) => {
-            let nothing = vec![0; set_bytes((args[0] as usize).min(SET_BITS))];
+            let empty_set = vec![0; fd_set_bytes((args[0] as usize).min(FD_SETSIZE))];
             if args[4] != 0 {
                 memory.write(args[4], &[0; 16])?;
             }
-            args[1..4].iter().filter(|&&set| set != 0).try_for_each(|&set| memory.write(set, &nothing))
+            args[1..4].iter().filter(|&&set| set != 0).try_for_each(|&set| memory.write(set, &empty_set))
         }
         Some(S::epoll_wait | S::epoll_pwait | S::epoll_pwait2) => Ok(()),
         // a socket on which reading waits only so long

@@ -8,21 +8,21 @@ use nix::libc;
 
 use crate::engine::Engine;
 use crate::engine::calls::Call;
-use crate::engine::identity::USER;
+use crate::engine::identity::VIRTUAL_UID;
 use crate::engine::paths::open_flags;
 use crate::engine::tasks::{Process, ProcessId, Thread};
-use crate::engine::time::ticks;
+use crate::engine::time::to_clock_ticks;
 use crate::program::NodeId;
 
 /// The memory that each process seems to have: its address space in bytes, and how many pages of it are there.
-const SIZE: u64 = 100_000_000;
-const RESIDENT: u64 = 3000;
+const VIRTUAL_SIZE_BYTES: u64 = 100_000_000;
+const RESIDENT_PAGES: u64 = 3000;
 
 /// The files of a process that are made up; the kernel has the others.
-const MADE_UP: [&str; 4] = ["stat", "status", "statm", "comm"];
+const EMULATED_FILES: [&str; 4] = ["stat", "status", "statm", "comm"];
 
 /// What is in `/proc` besides processes.
-const OTHERS: [&str; 12] = [
+const NON_PROCESS_ENTRIES: [&str; 12] = [
     "cpuinfo",
     "diskstats",
     "loadavg",
@@ -39,11 +39,11 @@ const OTHERS: [&str; 12] = [
 
 impl Engine {
     /// The content of a file below `/proc` that tells of a process.
-    pub(crate) fn process_file(&mut self, call: &Call, path: &str) -> Option<String> {
+    pub(crate) fn emulate_process_file(&mut self, call: &Call, path: &str) -> Option<String> {
         if let Some(name) = path.strip_prefix("/proc/net/") {
             return Some(self.network_file(call, name));
         }
-        let (process, thread, file) = self.named_by(call, path)?;
+        let (process, thread, file) = self.parse_proc_path(call, path)?;
         if let Some(name) = file.strip_prefix("net/") {
             return Some(self.network_file(call, name));
         }
@@ -52,12 +52,12 @@ impl Engine {
             self.tasks.processes.get_mut(&process)?.name.take();
             return None;
         }
-        let known = &self.tasks.processes[&process];
+        let process_info = &self.tasks.processes[&process];
         Some(match file {
-            "stat" => self.stat(call, known, thread),
-            "status" => self.status(call, known, thread)?,
-            "statm" => format!("{} {RESIDENT} 1000 100 0 4000 0\n", SIZE / 4096),
-            "comm" => format!("{}\n", self.name(known, thread)),
+            "stat" => self.format_proc_stat(call, process_info, thread),
+            "status" => self.format_proc_status(call, process_info, thread)?,
+            "statm" => format!("{} {RESIDENT_PAGES} 1000 100 0 4000 0\n", VIRTUAL_SIZE_BYTES / 4096),
+            "comm" => format!("{}\n", self.task_comm(process_info, thread)),
             "smaps" | "smaps_rollup" | "numa_maps" => String::new(),
             "io" => ["rchar", "wchar", "syscr", "syscw", "read_bytes", "write_bytes", "cancelled_write_bytes"]
                 .map(|field| format!("{field}: 0\n"))
@@ -71,9 +71,9 @@ impl Engine {
     }
 
     /// The process of the caller's node that a path is about, the thread if it names one, and what is asked about it.
-    fn named_by<'a>(&self, call: &Call, path: &'a str) -> Option<(ProcessId, Option<i32>, &'a str)> {
-        let (who, file) = path.strip_prefix("/proc/")?.split_once('/')?;
-        let process = match who {
+    fn parse_proc_path<'a>(&self, call: &Call, path: &'a str) -> Option<(ProcessId, Option<i32>, &'a str)> {
+        let (pid_component, file) = path.strip_prefix("/proc/")?.split_once('/')?;
+        let process = match pid_component {
             "self" | "thread-self" => call.process,
             number => self.tasks.find_process(call.node, number.parse().ok()?).ok()?,
         };
@@ -81,14 +81,14 @@ impl Engine {
             return Some((process, None, file));
         };
         let thread = thread.parse().ok()?;
-        let is_one = |other: &Thread| other.process == process && other.number == thread;
-        self.tasks.threads.values().any(is_one).then_some((process, Some(thread), file))
+        let is_named_thread = |other: &Thread| other.process == process && other.virtual_tid == thread;
+        self.tasks.threads.values().any(is_named_thread).then_some((process, Some(thread), file))
     }
 
-    fn state(&self, call: &Call, process: &Process) -> char {
+    fn process_state_letter(&self, call: &Call, process: &Process) -> char {
         match () {
             () if process.stopped => 'T',
-            () if process.number == self.tasks.processes[&call.process].number => 'R',
+            () if process.virtual_pid == self.tasks.processes[&call.process].virtual_pid => 'R',
             () => 'S',
         }
     }
@@ -97,62 +97,68 @@ impl Engine {
         self.tasks
             .node_threads(process.node)
             .map(|(_, thread)| thread)
-            .filter(|thread| self.tasks.processes[&thread.process].number == process.number)
+            .filter(|thread| self.tasks.processes[&thread.process].virtual_pid == process.virtual_pid)
     }
 
     /// The name that a process or a thread gave itself, or that of its program.
-    fn name(&self, process: &Process, thread: Option<i32>) -> String {
-        let name = |real| fs::read_to_string(format!("/proc/{real}/comm")).unwrap_or_default().trim_end().to_owned();
+    fn task_comm(&self, process: &Process, thread: Option<i32>) -> String {
+        let read_comm =
+            |host_id| fs::read_to_string(format!("/proc/{host_id}/comm")).unwrap_or_default().trim_end().to_owned();
         match thread.and_then(|thread| self.tasks.host_tid(process.node, thread).ok()) {
-            Some(real) => name(real),
-            None => process.name.get_or_init(|| name(process.pid)).clone(),
+            Some(host_id) => read_comm(host_id),
+            None => process.name.get_or_init(|| read_comm(process.pid)).clone(),
         }
     }
 
-    fn parent(&self, process: &Process) -> i32 {
-        process.parent.map_or(1, |parent| self.tasks.processes[&parent].number)
+    fn virtual_parent_pid(&self, process: &Process) -> i32 {
+        process.parent.map_or(1, |parent| self.tasks.processes[&parent].virtual_pid)
     }
 
     /// Its 52 fields: see `proc_pid_stat(5)`. Redis asks ten times a second.
-    fn stat(&self, call: &Call, process: &Process, thread: Option<i32>) -> String {
-        let Process { number, group, session, .. } = process;
-        let (state, parent, threads) =
-            (self.state(call, process), self.parent(process), self.threads_of(process).count());
-        let began = ticks(self.nodes[process.node.0].clock.since_boot(process.began));
-        let used = [process.used, process.used_by_children].map(ticks);
+    fn format_proc_stat(&self, call: &Call, process: &Process, thread: Option<i32>) -> String {
+        let Process { virtual_pid: number, group, session, .. } = process;
+        let (state, parent, threads) = (
+            self.process_state_letter(call, process),
+            self.virtual_parent_pid(process),
+            self.threads_of(process).count(),
+        );
+        let start_ticks = to_clock_ticks(self.nodes[process.node.0].clock.since_boot(process.start_time));
+        let cpu_ticks = [process.cpu_time, process.children_cpu_time].map(to_clock_ticks);
         format!(
-            "{} ({}) {state} {parent} {group} {session} 0 -1 0 0 0 0 0 {} 0 {} 0 20 0 {threads} 0 {began} {SIZE} {RESIDENT}{}\n",
+            "{} ({}) {state} {parent} {group} {session} 0 -1 0 0 0 0 0 {} 0 {} 0 20 0 {threads} 0 {start_ticks} {VIRTUAL_SIZE_BYTES} {RESIDENT_PAGES}{}\n",
             thread.unwrap_or(*number),
-            self.name(process, thread),
-            used[0],
-            used[1],
+            self.task_comm(process, thread),
+            cpu_ticks[0],
+            cpu_ticks[1],
             " 0".repeat(28)
         )
     }
 
     /// The kernel's own text has the signals, and the other lines are the same in every run.
-    fn status(&self, call: &Call, process: &Process, thread: Option<i32>) -> Option<String> {
-        let real = fs::read_to_string(format!("/proc/{}/status", process.pid)).ok()?;
-        let number = process.number.to_string();
-        let (shown, users) =
-            (thread.map_or(number.clone(), |thread| thread.to_string()), format!("{USER}\t{USER}\t{USER}\t{USER}"));
-        let state = match self.state(call, process) {
+    fn format_proc_status(&self, call: &Call, process: &Process, thread: Option<i32>) -> Option<String> {
+        let host_status = fs::read_to_string(format!("/proc/{}/status", process.pid)).ok()?;
+        let tgid = process.virtual_pid.to_string();
+        let (task_id, user_ids) = (
+            thread.map_or(tgid.clone(), |thread| thread.to_string()),
+            format!("{VIRTUAL_UID}\t{VIRTUAL_UID}\t{VIRTUAL_UID}\t{VIRTUAL_UID}"),
+        );
+        let state = match self.process_state_letter(call, process) {
             'T' => "T (stopped)",
             'R' => "R (running)",
             _ => "S (sleeping)",
         };
-        let field = |name: &str, value: &str| match name {
+        let field_value = |name: &str, value: &str| match name {
             "State" => state.to_owned(),
-            "Tgid" | "NStgid" => number.clone(),
-            "Pid" | "NSpid" => shown.clone(),
-            "PPid" => self.parent(process).to_string(),
+            "Tgid" | "NStgid" => tgid.clone(),
+            "Pid" | "NSpid" => task_id.clone(),
+            "PPid" => self.virtual_parent_pid(process).to_string(),
             "NSpgid" => process.group.to_string(),
             "NSsid" => process.session.to_string(),
-            "Uid" | "Gid" => users.clone(),
+            "Uid" | "Gid" => user_ids.clone(),
             "Groups" => String::new(),
             "FDSize" => "256".to_owned(),
-            "VmPeak" | "VmSize" | "VmData" => format!("{} kB", SIZE / 1024),
-            "VmHWM" | "VmRSS" | "RssAnon" => format!("{} kB", RESIDENT * 4),
+            "VmPeak" | "VmSize" | "VmData" => format!("{} kB", VIRTUAL_SIZE_BYTES / 1024),
+            "VmHWM" | "VmRSS" | "RssAnon" => format!("{} kB", RESIDENT_PAGES * 4),
             "Threads" => self.threads_of(process).count().to_string(),
             "SigQ" => "0/65536".to_owned(),
             "Name" | "SigPnd" | "ShdPnd" | "SigBlk" | "SigIgn" | "SigCgt" | "Umask" => value.to_owned(),
@@ -161,64 +167,70 @@ impl Engine {
             _ if name.starts_with("Vm") || name.starts_with("Rss") || name.starts_with("Huge") => "0 kB".to_owned(),
             _ => "0".to_owned(),
         };
-        let lines = real.lines().filter_map(|line| line.split_once(':'));
-        Some(lines.map(|(name, value)| [name, ":\t", &field(name, value.trim()), "\n"].concat()).collect())
+        let lines = host_status.lines().filter_map(|line| line.split_once(':'));
+        Some(lines.map(|(name, value)| [name, ":\t", &field_value(name, value.trim()), "\n"].concat()).collect())
     }
 
     /// A folder to list in the place of `/proc`, or of the threads of a process: its entries are the processes and threads of the node.
-    pub(crate) fn listed_instead(&mut self, call: &Call, path: &str) -> Option<PathBuf> {
+    pub(crate) fn create_proc_listing(&mut self, call: &Call, path: &str) -> Option<PathBuf> {
         let path = path.trim_end_matches('/');
-        let machine = self.folder.join(".system").join(&self.node(call).machine.name);
+        let system_dir = self.dir.join(".system").join(&self.node(call).machine.name);
         if path == "/proc" {
-            return self.list_processes(call, machine.join("proc")).ok();
+            return self.write_process_listing(call, system_dir.join("proc")).ok();
         }
-        let (process, _, "task") = self.named_by(call, path)? else { return None };
-        let known = &self.tasks.processes[&process];
-        let numbers: Vec<i32> = self.threads_of(known).map(|thread| thread.number).collect();
-        let folder = machine.join(format!("task-{}", known.number));
-        let listed = empty(&folder)
-            .and_then(|()| numbers.iter().try_for_each(|number| fs::create_dir(folder.join(number.to_string()))));
-        listed.ok().map(|()| folder)
+        let (process, _, "task") = self.parse_proc_path(call, path)? else { return None };
+        let process_info = &self.tasks.processes[&process];
+        let tids: Vec<i32> = self.threads_of(process_info).map(|thread| thread.virtual_tid).collect();
+        let dir = system_dir.join(format!("task-{}", process_info.virtual_pid));
+        let result = recreate_dir(&dir)
+            .and_then(|()| tids.iter().try_for_each(|number| fs::create_dir(dir.join(number.to_string()))));
+        result.ok().map(|()| dir)
     }
 
-    /// Returns the directory of `/proc` for which [`Engine::listed_instead`] created the directory at this real path.
-    pub(crate) fn listed_in_place_of(&self, node: NodeId, real: &Path) -> Option<PathBuf> {
-        let name = real.file_name()?.to_str()?;
+    /// Returns the directory of `/proc` for which [`Engine::create_proc_listing`] created the directory at this real
+    /// path.
+    pub(crate) fn proc_path_for_listing(&self, node: NodeId, host_path: &Path) -> Option<PathBuf> {
+        let name = host_path.file_name()?.to_str()?;
         let directory = match name.strip_prefix("task-") {
             Some(number) => format!("/proc/{number}/task"),
             None => (name == "proc").then(|| "/proc".to_owned())?,
         };
-        (real.parent()? == self.nodes[node.0].system_folder()).then(|| directory.into())
+        (host_path.parent()? == self.nodes[node.0].system_dir()).then(|| directory.into())
     }
 
-    fn list_processes(&mut self, call: &Call, folder: PathBuf) -> std::io::Result<PathBuf> {
-        empty(&folder)?;
-        for number in self.numbers(call.node) {
-            let below = folder.join(number.to_string());
-            fs::create_dir(&below)?;
-            for file in MADE_UP {
-                let content = self.process_file(call, &format!("/proc/{number}/{file}")).unwrap_or_default();
-                fs::write(below.join(file), content)?;
+    fn write_process_listing(&mut self, call: &Call, dir: PathBuf) -> std::io::Result<PathBuf> {
+        recreate_dir(&dir)?;
+        for number in self.virtual_pids_on_node(call.node) {
+            let process_dir = dir.join(number.to_string());
+            fs::create_dir(&process_dir)?;
+            for file in EMULATED_FILES {
+                let content = self.emulate_process_file(call, &format!("/proc/{number}/{file}")).unwrap_or_default();
+                fs::write(process_dir.join(file), content)?;
             }
-            let real = self.tasks.find_process(call.node, number).map(|id| self.tasks.processes[&id].pid);
-            let pid = real.map_err(|_| Errno::ESRCH)?;
-            fs::write(below.join("cmdline"), fs::read(format!("/proc/{pid}/cmdline"))?)?;
+            let host_pid = self.tasks.find_process(call.node, number).map(|id| self.tasks.processes[&id].pid);
+            let pid = host_pid.map_err(|_| Errno::ESRCH)?;
+            fs::write(process_dir.join("cmdline"), fs::read(format!("/proc/{pid}/cmdline"))?)?;
         }
-        for name in OTHERS {
-            fs::write(folder.join(name), "")?;
+        for name in NON_PROCESS_ENTRIES {
+            fs::write(dir.join(name), "")?;
         }
-        Ok(folder)
+        Ok(dir)
     }
 
-    fn numbers(&self, node: NodeId) -> Vec<i32> {
-        self.tasks.processes.values().filter(|process| process.node == node).map(|process| process.number).collect()
+    fn virtual_pids_on_node(&self, node: NodeId) -> Vec<i32> {
+        self.tasks
+            .processes
+            .values()
+            .filter(|process| process.node == node)
+            .map(|process| process.virtual_pid)
+            .collect()
     }
 }
 
 /// Makes an empty folder, in the place of one that may be there.
-fn empty(folder: &Path) -> std::io::Result<()> {
-    if folder.exists() {
-        fs::remove_dir_all(folder)?;
+fn recreate_dir(dir: &Path) -> std::io::Result<()> {
+    if dir.exists() {
+        fs::remove_dir_all(dir)?;
     }
-    fs::create_dir_all(folder)
+    fs::create_dir_all(dir)
 }

@@ -15,7 +15,7 @@ pub(crate) const BREAKPOINT: u8 = 0xcc;
 pub(crate) const PAUSE: [u8; 2] = [0xf3, 0x90];
 
 /// The flag that lets a thread pass the breakpoint at which it stands.
-pub(crate) const RESUME: u64 = 1 << 16;
+pub(crate) const RESUME_FLAG: u64 = 1 << 16;
 
 /// Whether what this instruction does depends on the flags of a comparison.
 pub(crate) fn reads_flags(code: &[u8]) -> bool {
@@ -31,40 +31,40 @@ pub(crate) fn reads_flags(code: &[u8]) -> bool {
 }
 
 /// The number and the arguments of the system call at whose entry a thread stands.
-pub(crate) fn call(registers: &Registers) -> (u64, [u64; 6]) {
+pub(crate) fn decode_syscall(registers: &Registers) -> (u64, [u64; 6]) {
     let r = registers;
     (r.orig_rax, [r.rdi, r.rsi, r.rdx, r.r10, r.r8, r.r9])
 }
 
 /// Another system call in the place of the one at whose entry a thread stands.
-pub(crate) fn replaced(registers: &Registers, number: u64, arguments: [u64; 6]) -> Registers {
+pub(crate) fn replace_syscall(registers: &Registers, number: u64, arguments: [u64; 6]) -> Registers {
     let [rdi, rsi, rdx, r10, r8, r9] = arguments;
     Registers { orig_rax: number, rdi, rsi, rdx, r10, r8, r9, ..*registers }
 }
 
 /// The kernel does nothing, and the program gets this value.
-pub(crate) fn answered(entry: &Registers, value: i64) -> Registers {
+pub(crate) fn skip_syscall(entry: &Registers, value: i64) -> Registers {
     Registers { orig_rax: u64::MAX, rax: value as u64, ..*entry }
 }
 
 /// The program gets this value from the system call at whose end it stands, and its arguments as it had them at the entry.
-pub(crate) fn ended(entry: &Registers, value: i64) -> Registers {
+pub(crate) fn finish_syscall(entry: &Registers, value: i64) -> Registers {
     Registers { rax: value as u64, ..*entry }
 }
 
 /// The thread makes the same system call once more.
-pub(crate) fn again(entry: &Registers) -> Registers {
+pub(crate) fn repeat_syscall(entry: &Registers) -> Registers {
     let rip = entry.rip - SYSCALL.len() as u64;
     Registers { rip, rax: entry.orig_rax, orig_rax: u64::MAX, ..*entry }
 }
 
 /// A system call from wherever the thread stands, where [`SYSCALL`] was written.
-pub(crate) fn calling(registers: &Registers, number: u64, arguments: [u64; 6]) -> Registers {
-    Registers { orig_rax: u64::MAX, rax: number, ..replaced(registers, number, arguments) }
+pub(crate) fn inject_syscall(registers: &Registers, number: u64, arguments: [u64; 6]) -> Registers {
+    Registers { orig_rax: u64::MAX, rax: number, ..replace_syscall(registers, number, arguments) }
 }
 
 /// If the instruction that failed reads the time stamp counter: the registers after it, with this value.
-pub(crate) fn counter_read(registers: &Registers, instruction: [u8; 3], value: u64) -> Option<Registers> {
+pub(crate) fn emulate_rdtsc(registers: &Registers, instruction: [u8; 3], value: u64) -> Option<Registers> {
     let (length, rcx) = match instruction {
         [0x0f, 0x31, _] => (2, registers.rcx),
         // `rdtscp` also tells the processor's number.
@@ -75,10 +75,10 @@ pub(crate) fn counter_read(registers: &Registers, instruction: [u8; 3], value: u
 }
 
 /// Where every traced process has its node's clock, and the engine's notes to it; no program that was tried uses the place.
-pub(crate) const PAGE: u64 = 0x5000_0000_0000;
+pub(crate) const CLOCK_PAGE_ADDRESS: u64 = 0x5000_0000_0000;
 
 /// Where it has [`CLOCK_CODE`].
-pub(crate) const CODE: u64 = PAGE + 0x1000;
+pub(crate) const CLOCK_CODE_ADDRESS: u64 = CLOCK_PAGE_ADDRESS + 0x1000;
 
 /// The functions of the vDSO, with where in [`CLOCK_CODE`] their substitute starts.
 pub(crate) const CLOCK_FUNCTIONS: [(&str, u64); 5] = [
@@ -90,13 +90,14 @@ pub(crate) const CLOCK_FUNCTIONS: [(&str, u64); 5] = [
 ];
 
 /// `movabs $target,%rax; jmp *%rax`: fits into the shortest function of a vDSO, which may use this register.
-pub(crate) fn jump(target: u64) -> [u8; 12] {
+pub(crate) fn encode_jump(target: u64) -> [u8; 12] {
     let mut code = [0x48, 0xb8, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xe0];
     code[2..10].copy_from_slice(&target.to_le_bytes());
     code
 }
 
-/// Reads the clock from [`PAGE`], which [`crate::engine::clock`] describes. Three times as fast as a system call that is trapped.
+/// Reads the clock from [`CLOCK_PAGE_ADDRESS`], which [`crate::engine::clock`] describes. Three times as fast as a
+/// system call that is trapped.
 #[rustfmt::skip]
 pub(crate) const CLOCK_CODE: [u8; 258] = [
     // clock_gettime(edi: clock, rsi: timespec)

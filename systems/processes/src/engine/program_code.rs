@@ -11,13 +11,14 @@ use crate::engine::memory::Memory;
 use crate::engine::processor::Registers;
 
 /// So much of the stack is looked through.
-const STACK_BYTES: usize = 4096;
+const STACK_SCAN_BYTES: usize = 4096;
 
 /// And so much of what a C library keeps of a thread.
-const THREAD_BYTES: usize = 2304;
+const THREAD_DESCRIPTOR_SCAN_BYTES: usize = 2304;
 
 /// Libraries of the language, whose own races are not looked for.
-const RUNTIMES: [&str; 8] = ["ld-", "libc.", "libc-", "libm.", "libpthread", "libstdc++", "libgcc", "ld.so"];
+const RUNTIME_LIBRARY_PREFIXES: [&str; 8] =
+    ["ld-", "libc.", "libc-", "libm.", "libpthread", "libstdc++", "libgcc", "ld.so"];
 
 /// The code that comes from files. What was made at run time may move, and is left out.
 #[derive(Clone, Debug, Default)]
@@ -25,45 +26,50 @@ pub(crate) struct ProgramCode(Vec<Range<u64>>);
 
 impl ProgramCode {
     /// That of the process that this thread belongs to.
-    pub(crate) fn of(tid: Pid) -> ProgramCode {
+    pub(crate) fn from_tid(tid: Pid) -> ProgramCode {
         let maps = fs::read_to_string(format!("/proc/{tid}/maps")).unwrap_or_default();
-        let is_own = |path: &str| {
+        let is_application_code = |path: &str| {
             let name = Path::new(path).file_name().unwrap_or_default().to_string_lossy();
-            !RUNTIMES.iter().any(|runtime| name.starts_with(runtime))
+            !RUNTIME_LIBRARY_PREFIXES.iter().any(|runtime| name.starts_with(runtime))
         };
-        let range = |line: &str| {
+        let code_range = |line: &str| {
             let path = line.contains(" r-xp ").then(|| line.find('/').map(|start| &line[start..]))??;
             let (from, to) = line.split(' ').next()?.split_once('-')?;
-            let range = u64::from_str_radix(from, 16).ok()? + 8..u64::from_str_radix(to, 16).ok()?;
-            is_own(path).then_some(range)
+            let code_range = u64::from_str_radix(from, 16).ok()? + 8..u64::from_str_radix(to, 16).ok()?;
+            is_application_code(path).then_some(code_range)
         };
-        ProgramCode(maps.lines().filter_map(range).collect())
+        ProgramCode(maps.lines().filter_map(code_range).collect())
     }
 
-    pub(crate) fn has(&self, address: u64) -> bool {
+    pub(crate) fn contains(&self, address: u64) -> bool {
         self.0.iter().any(|range| range.contains(&address))
     }
 
     /// Where the functions go on that a thread is in, the innermost first.
-    pub(crate) fn returns(&self, tid: Pid, stack: u64) -> Vec<u64> {
+    pub(crate) fn return_addresses(&self, tid: Pid, stack_pointer: u64) -> Vec<u64> {
         // The stack may end before that.
-        let found = (1..=8).rev().find_map(|eighths| Memory(tid).bytes(stack, STACK_BYTES * eighths / 8).ok());
-        let mut places: Vec<u64> =
-            words(&found.unwrap_or_default()).filter(|&word| self.has(word) && follows_a_call(tid, word)).collect();
-        places.dedup();
-        places
+        let stack_bytes = (1..=8)
+            .rev()
+            .find_map(|eighths| Memory(tid).read_bytes(stack_pointer, STACK_SCAN_BYTES * eighths / 8).ok());
+        let mut addresses: Vec<u64> = words(&stack_bytes.unwrap_or_default())
+            .filter(|&word| self.contains(word) && follows_a_call(tid, word))
+            .collect();
+        addresses.dedup();
+        addresses
     }
 
     /// The function with which a thread begins that has not run yet: C libraries keep its address in what they know of the thread, and
     /// hand that to the thread in a register or on its stack.
-    pub(crate) fn beginning(&self, tid: Pid, registers: &Registers) -> Option<u64> {
+    pub(crate) fn thread_entry_point(&self, tid: Pid, registers: &Registers) -> Option<u64> {
         let memory = Memory(tid);
-        let on_stack = [0, 8, 16].map(|offset| memory.word(registers.rsp + offset).unwrap_or_default());
-        let handed = [registers.rdx, registers.r8, registers.fs_base].into_iter().chain(on_stack);
-        handed.filter_map(|place| memory.bytes(place, THREAD_BYTES).ok()).find_map(|known| {
-            let is_function = |&word: &u64| self.has(word) && !follows_a_call(tid, word);
-            words(&known).find(is_function)
-        })
+        let on_stack = [0, 8, 16].map(|offset| memory.read_u64(registers.rsp + offset).unwrap_or_default());
+        let candidate_pointers = [registers.rdx, registers.r8, registers.fs_base].into_iter().chain(on_stack);
+        candidate_pointers.filter_map(|address| memory.read_bytes(address, THREAD_DESCRIPTOR_SCAN_BYTES).ok()).find_map(
+            |descriptor| {
+                let is_function = |&word: &u64| self.contains(word) && !follows_a_call(tid, word);
+                words(&descriptor).find(is_function)
+            },
+        )
     }
 }
 
@@ -73,7 +79,7 @@ fn words(bytes: &[u8]) -> impl Iterator<Item = u64> {
 
 /// Whether the instruction before this address is a call: `call rel32`, or one by a register or by memory.
 fn follows_a_call(tid: Pid, address: u64) -> bool {
-    let Ok(before) = Memory(tid).read::<7>(address - 7) else { return false };
-    let by_register = |place: usize| before[place] == 0xff && before[place + 1] >> 3 & 7 == 2;
-    before[2] == 0xe8 || [5, 4, 1, 0].into_iter().any(by_register)
+    let Ok(preceding_bytes) = Memory(tid).read::<7>(address - 7) else { return false };
+    let is_indirect_call = |offset: usize| preceding_bytes[offset] == 0xff && preceding_bytes[offset + 1] >> 3 & 7 == 2;
+    preceding_bytes[2] == 0xe8 || [5, 4, 1, 0].into_iter().any(is_indirect_call)
 }

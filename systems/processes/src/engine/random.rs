@@ -3,24 +3,24 @@
 use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::{RngCore, SeedableRng};
 
-/// The stream of what is drawn for `node` in its `life`, the first of which is 0.
-pub(crate) fn stream(seed: u64, node: usize, life: u64) -> ChaCha8Rng {
-    let mut whole = [0; 32];
-    for (part, number) in whole.chunks_exact_mut(8).zip([seed, node as u64, life]) {
+/// The stream of what is drawn for `node` in its `boot_index`, the first of which is 0.
+pub(crate) fn node_rng(seed: u64, node: usize, boot_index: u64) -> ChaCha8Rng {
+    let mut seed_bytes = [0; 32];
+    for (part, number) in seed_bytes.chunks_exact_mut(8).zip([seed, node as u64, boot_index]) {
         part.copy_from_slice(&number.to_le_bytes());
     }
-    ChaCha8Rng::from_seed(whole)
+    ChaCha8Rng::from_seed(seed_bytes)
 }
 
 /// So many random bytes.
-pub(crate) fn bytes(stream: &mut ChaCha8Rng, count: usize) -> Vec<u8> {
+pub(crate) fn bytes(rng: &mut ChaCha8Rng, count: usize) -> Vec<u8> {
     let mut bytes = vec![0; count];
-    stream.fill_bytes(&mut bytes);
+    rng.fill_bytes(&mut bytes);
     bytes
 }
 
 /// A random UUID as text.
-pub(crate) fn uuid(stream: &mut ChaCha8Rng) -> String {
-    let digits = format!("{:016x}{:016x}", stream.next_u64(), stream.next_u64());
+pub(crate) fn uuid(rng: &mut ChaCha8Rng) -> String {
+    let digits = format!("{:016x}{:016x}", rng.next_u64(), rng.next_u64());
     format!("{}-{}-4{}-8{}-{}", &digits[..8], &digits[8..12], &digits[13..16], &digits[17..20], &digits[20..])
 }

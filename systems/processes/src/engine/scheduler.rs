@@ -5,47 +5,49 @@ use std::time::Duration;
 use nix::errno::Errno;
 
 use crate::engine::Engine;
-use crate::engine::counter::WithoutCounter;
-use crate::engine::poll::are_ready;
+use crate::engine::poll::poll_each;
 use crate::engine::spinning::has_new_input;
-use crate::engine::starts::none_starts;
-use crate::engine::tasks::{Next, ProcessId, Thread, ThreadId, Wait};
+use crate::engine::starts::block_spawns;
+use crate::engine::tasks::{ProcessId, ResumeAction, Thread, ThreadId, Wait};
+use crate::engine::tsc::TscGuard;
 use crate::error::Error;
 use crate::event::Event;
 
 impl Engine {
     /// Runs every program until all threads wait, and says what they did in order.
     pub fn run(&mut self) -> Result<Vec<Event>, Error> {
-        let _none_starts = none_starts();
-        let without_counter = WithoutCounter::new();
+        let _none_starts = block_spawns();
+        let without_counter = TscGuard::new();
         loop {
             if self.signals.has_marked() {
                 self.deliver_signals();
             }
             if let Some(thread) = self.next_thread()? {
                 self.run_queue.begin_turn(thread);
-                without_counter.forbid();
-                let turned = self.turn(thread);
+                without_counter.disable_tsc();
+                let turn_result = self.run_turn(thread);
                 self.check_watchdog()?;
-                turned?;
+                turn_result?;
                 continue;
             }
-            let woken = self.may_have_news() && {
-                self.collect()?;
+            let woke_thread = self.may_have_io_activity() && {
+                self.collect_program_io()?;
                 self.wake_ready()
             };
-            if !woken && !self.signals.has_marked() && !self.run_queue.iter().any(|id| self.may_run(id)) {
-                self.watchdog.all_wait();
-                self.show_outputs();
+            if !woke_thread && !self.signals.has_marked() && !self.run_queue.iter().any(|id| self.may_run(id)) {
+                self.watchdog.record_idle();
+                self.link_logs();
                 return Ok(self.events.take(self.time.now()));
             }
         }
     }
 
     /// Whether anything happened that may have made descriptors ready or sent something. Most steps of a cluster bring nothing.
-    fn may_have_news(&mut self) -> bool {
-        let arrives = self.sockets.loopback.next().is_some_and(|next| next <= self.time.now());
-        std::mem::take(&mut self.sockets.watches_more) || arrives || self.nodes.iter().any(|node| node.may_be_ready)
+    fn may_have_io_activity(&mut self) -> bool {
+        let segment_due = self.sockets.loopback.next_arrival().is_some_and(|next| next <= self.time.now());
+        std::mem::take(&mut self.sockets.has_new_watches)
+            || segment_due
+            || self.nodes.iter().any(|node| node.may_be_ready)
     }
 
     /// Who takes a signal runs before others. Else they run in turns, or in the order that was drawn.
@@ -55,8 +57,8 @@ impl Engine {
                 return Ok(Some(id));
             }
         }
-        let turn = self.run_queue.round_robin().find(|&id| self.may_run(id));
-        turn.map(|turn| self.instead_of_turn(turn)).transpose()
+        let next_in_rotation = self.run_queue.round_robin().find(|&id| self.may_run(id));
+        next_in_rotation.map(|next_in_rotation| self.pick_interleaved_thread(next_in_rotation)).transpose()
     }
 
     pub(crate) fn may_run(&self, id: ThreadId) -> bool {
@@ -65,11 +67,11 @@ impl Engine {
     }
 
     /// Lets a thread wait.
-    pub(crate) fn hold(&mut self, id: ThreadId, wait: Wait, deadline: Option<Duration>) {
+    pub(crate) fn block_thread(&mut self, id: ThreadId, wait: Wait, deadline: Option<Duration>) {
         self.run_queue.remove(id);
         let thread = self.thread(id);
-        let rests = matches!(wait, Wait::HeldBack);
-        let deadline = if rests { deadline } else { thread.waited_until.take().or(deadline) };
+        let is_held_back = matches!(wait, Wait::Throttled);
+        let deadline = if is_held_back { deadline } else { thread.previous_deadline.take().or(deadline) };
         self.wait_queues.insert(id, &wait, deadline);
         let thread = self.thread(id);
         thread.wait = Some(wait);
@@ -80,16 +82,16 @@ impl Engine {
     }
 
     /// Ends a thread's wait.
-    pub(crate) fn wake(&mut self, id: ThreadId, next: Next) {
-        self.forget_wait(id);
-        self.thread(id).next = next;
+    pub(crate) fn wake(&mut self, id: ThreadId, next: ResumeAction) {
+        self.clear_wait(id);
+        self.thread(id).resume_action = next;
         self.run_queue.insert(id);
     }
 
     /// Takes a thread out of all lists of those who wait.
-    pub(crate) fn forget_wait(&mut self, id: ThreadId) -> Option<Wait> {
+    pub(crate) fn clear_wait(&mut self, id: ThreadId) -> Option<Wait> {
         let thread = self.thread(id);
-        (thread.mask, thread.awaited, thread.wall) = (None, 0, None);
+        (thread.wait_sigmask, thread.awaited_signals, thread.wall_deadline) = (None, 0, None);
         thread.spin_inputs.clear();
         let (wait, deadline) = (thread.wait.take(), thread.deadline.take());
         self.wait_queues.remove(id, wait.as_ref(), deadline);
@@ -107,25 +109,27 @@ impl Engine {
                 continue;
             }
             match &thread.wait {
-                Some(Wait::Ready(on)) => {
-                    waiting.push((id, on.len()));
-                    watched.extend(on.iter());
+                Some(Wait::Ready(descriptors)) => {
+                    waiting.push((id, descriptors.len()));
+                    watched.extend(descriptors.iter());
                 }
-                Some(Wait::Until(holds)) if holds(self, id) => ready.push(id),
+                Some(Wait::Until(condition)) if condition(self, id) => ready.push(id),
                 Some(Wait::Spin) if thread.deadline.is_none() || has_new_input(thread) => ready.push(id),
                 _ => {}
             }
         }
         // One system call for all of them.
-        let mut states = are_ready(&watched).into_iter();
-        let finds = |(id, count)| states.by_ref().take(count).fold(false, |any, one| any | one).then_some(id);
-        ready.extend(waiting.into_iter().filter_map(finds));
+        let mut states = poll_each(&watched).into_iter();
+        let id_if_ready = |(id, count)| {
+            states.by_ref().take(count).fold(false, |any_ready, is_ready| any_ready | is_ready).then_some(id)
+        };
+        ready.extend(waiting.into_iter().filter_map(id_if_ready));
         ready.sort_unstable();
-        let has_news = |id: ProcessId| {
+        let has_activity = |id: ProcessId| {
             let node = &self.nodes[self.tasks.processes[&id].node.0];
             node.may_be_ready && !node.paused
         };
-        self.signals.mark_io_owners(has_news);
+        self.signals.mark_io_owners(has_activity);
         for node in self.nodes.iter_mut().filter(|node| !node.paused) {
             node.may_be_ready = false;
         }
@@ -133,23 +137,24 @@ impl Engine {
             // Another thread may take what there is: then it waits on, until the same time.
             let Thread { deadline, ref wait, .. } = self.tasks.threads[&id];
             if matches!(wait, Some(Wait::Spin)) {
-                self.wake(id, Next::Resume);
+                self.wake(id, ResumeAction::Resume);
                 continue;
             }
-            self.wake(id, Next::HandleAgain);
-            self.thread(id).waited_until = deadline;
+            self.wake(id, ResumeAction::HandleAgain);
+            self.thread(id).previous_deadline = deadline;
         }
         !ready.is_empty()
     }
 
     /// When the earliest thread, timer or alarm is due; nothing happens before, unless the network does something.
     pub fn next_timer(&self) -> Option<Duration> {
-        let runs = |id: &ThreadId| !self.nodes[self.tasks.threads[id].node.0].paused;
-        let thread = self.wait_queues.deadlines().find(|(_, id)| runs(id)).map(|(deadline, _)| deadline);
-        thread
+        let is_unpaused = |id: &ThreadId| !self.nodes[self.tasks.threads[id].node.0].paused;
+        let thread_deadline =
+            self.wait_queues.deadlines().find(|(_, id)| is_unpaused(id)).map(|(deadline, _)| deadline);
+        thread_deadline
             .into_iter()
-            .chain(self.next_alarm())
-            .chain(self.sockets.loopback.next())
+            .chain(self.next_timer_expiration())
+            .chain(self.sockets.loopback.next_arrival())
             .min()
             .map(|time| time.max(self.time.now()))
     }
@@ -157,40 +162,40 @@ impl Engine {
     /// Moves the time, and wakes whoever waited for it. Time does not go back.
     pub fn advance_to(&mut self, time: Duration) {
         if self.time.advance_to(time) {
-            self.nodes.iter_mut().for_each(|node| node.calls = 0);
+            self.nodes.iter_mut().for_each(|node| node.calls_this_instant = 0);
         }
         for id in self.wait_queues.expired(self.time.now()) {
             if !self.nodes[self.tasks.threads[&id].node.0].paused {
                 self.time_out(id);
             }
         }
-        self.ring_alarms();
+        self.fire_due_timers();
     }
 
     fn time_out(&mut self, id: ThreadId) {
-        let answer = match self.tasks.threads[&id].wait {
+        let return_value = match self.tasks.threads[&id].wait {
             Some(Wait::Futex { .. }) => -(Errno::ETIMEDOUT as i64),
             // sigtimedwait, semtimedop
             Some(Wait::Signal | Wait::Until(_)) => -(Errno::EAGAIN as i64),
-            Some(Wait::Ready(_)) => self.nothing_came(id),
+            Some(Wait::Ready(_)) => self.timeout_result(id),
             Some(Wait::Connection(_)) => -(Errno::EINPROGRESS as i64),
-            Some(Wait::Retry | Wait::Spin) => return self.wake(id, Next::Resume),
-            Some(Wait::HeldBack) => return self.wake(id, Next::HandleAgain),
+            Some(Wait::Retry | Wait::Spin) => return self.wake(id, ResumeAction::Resume),
+            Some(Wait::Throttled) => return self.wake(id, ResumeAction::HandleAgain),
             Some(Wait::Disk) => {
-                self.thread(id).synced = true;
-                return self.wake(id, Next::HandleAgain);
+                self.thread(id).sync_completed = true;
+                return self.wake(id, ResumeAction::HandleAgain);
             }
             _ => 0,
         };
-        self.wake(id, Next::Answer(answer));
+        self.wake(id, ResumeAction::Return(return_value));
     }
 
     /// Forgets a thread that has ended.
-    pub(crate) fn bury(&mut self, id: ThreadId) -> Option<Thread> {
+    pub(crate) fn remove_exited_thread(&mut self, id: ThreadId) -> Option<Thread> {
         if !self.tasks.threads.contains_key(&id) {
             return None;
         }
-        self.forget_wait(id);
+        self.clear_wait(id);
         self.run_queue.remove(id);
         self.tasks.remove_thread(id)
     }

@@ -15,11 +15,11 @@ use nix::libc;
 use nix::unistd::{AccessFlags, Pid, access};
 
 use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, Fault};
+use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::node::Node;
-use crate::engine::tasks::After;
-use crate::engine::vfs::{Caller, FinalLink, Resolved, SYSTEM, errno};
-use crate::program::FOLDER;
+use crate::engine::tasks::ExitAction;
+use crate::engine::vfs::{Caller, FinalLink, ResolvedPath, SYSTEM_DIR, errno};
+use crate::program::NODE_DIR_PATH;
 
 /// The kernel reads this many bytes of a script's first line.
 const MAX_LINE_BYTES: u64 = 256;
@@ -38,48 +38,48 @@ pub(crate) struct Launch {
 }
 
 impl Engine {
-    pub(crate) fn handle_program(&mut self, call: &Call) -> Result<Action, Fault> {
+    pub(crate) fn handle_program(&mut self, call: &Call) -> Result<Action, CallError> {
         let [pathname, argv, ..] = call.args;
-        let path = call.memory().text(pathname)?;
+        let path = call.memory().read_c_string(pathname)?;
         let resolve = |path: &[u8]| self.resolve(call, libc::AT_FDCWD, path, FinalLink::Follow);
         let Some(launch) = self.nodes[call.node.0].plan_launch(&path, resolve)? else { return Ok(Action::Kernel) };
-        let mut kept = Vec::new();
+        let mut original_arguments = Vec::new();
         while argv != 0 && !launch.interpreter_arguments.is_empty() {
-            match call.memory().word(argv + 8 * kept.len() as u64)? {
+            match call.memory().read_u64(argv + 8 * original_arguments.len() as u64)? {
                 0 => break,
-                argument => kept.push(argument),
+                argument => original_arguments.push(argument),
             }
         }
-        let kept = kept.get(1..).unwrap_or_default();
-        let length = encode(&launch, kept, 0).0.len();
+        let original_arguments = original_arguments.get(1..).unwrap_or_default();
+        let length = encode_exec_arguments(&launch, original_arguments, 0).0.len();
         let start = self.scratch_memory(call, length)?;
-        let (bytes, path_address) = encode(&launch, kept, start);
+        let (bytes, path_address) = encode_exec_arguments(&launch, original_arguments, start);
         call.memory().write(start, &bytes)?;
         let argv = if launch.interpreter_arguments.is_empty() { argv } else { start };
-        Ok(Action::Then(call.with(|args| (args[0], args[1]) = (path_address, argv)), After::Restore))
+        Ok(Action::KernelThen(call.with_args(|args| (args[0], args[1]) = (path_address, argv)), ExitAction::Restore))
     }
 
     /// Returns the address of unused memory in the program. Only very long argument lists need a new mapping.
-    fn scratch_memory(&mut self, call: &Call, length: usize) -> Result<u64, Fault> {
-        if let Ok(address) = self.node(call).clock.try_note(&vec![0; length]) {
+    fn scratch_memory(&mut self, call: &Call, length: usize) -> Result<u64, CallError> {
+        if let Ok(address) = self.node(call).clock.try_write_scratch(&vec![0; length]) {
             return Ok(address);
         }
         let (protection, flags) = (libc::PROT_READ | libc::PROT_WRITE, libc::MAP_PRIVATE | libc::MAP_ANONYMOUS);
         let arguments = [0, length as u64, protection as u64, flags as u64, u64::MAX, 0];
-        let address = self.call_first(call, libc::SYS_mmap as u64, arguments)?;
+        let address = self.inject_syscall(call, libc::SYS_mmap as u64, arguments)?;
         u64::try_from(address).map_err(|_| Errno::E2BIG.into())
     }
 }
 
 /// Lays out an `argv` array, its strings and the path for memory that starts at `start`. Also returns the address of the path.
-fn encode(launch: &Launch, kept_arguments: &[u64], start: u64) -> (Vec<u8>, u64) {
-    let strings_start = start + 8 * (launch.interpreter_arguments.len() + kept_arguments.len() + 1) as u64;
+fn encode_exec_arguments(launch: &Launch, original_arguments: &[u64], start: u64) -> (Vec<u8>, u64) {
+    let strings_start = start + 8 * (launch.interpreter_arguments.len() + original_arguments.len() + 1) as u64;
     let (mut pointers, mut strings) = (Vec::new(), Vec::new());
     for argument in &launch.interpreter_arguments {
         pointers.push(strings_start + strings.len() as u64);
         strings.extend(argument.iter().chain(&[0]));
     }
-    pointers.extend(kept_arguments.iter().chain(&[0]));
+    pointers.extend(original_arguments.iter().chain(&[0]));
     let path_address = strings_start + strings.len() as u64;
     strings.extend(launch.path.iter().chain(&[0]));
     (pointers.iter().flat_map(|pointer| pointer.to_le_bytes()).chain(strings).collect(), path_address)
@@ -89,8 +89,8 @@ impl Node {
     /// Plans the launch of the first program of a node, which starts in the node's directory.
     pub(crate) fn plan_first_launch(&self, path: &Path) -> Result<Option<Launch>, Errno> {
         // The process does not exist yet, and `/proc/0` never does.
-        let caller = Caller { pid: Pid::from_raw(0), tid: Pid::from_raw(0), real_id: &|_| None };
-        let resolve = |path: &[u8]| self.files.resolve(caller, &self.folder, path, FinalLink::Follow);
+        let caller = Caller { pid: Pid::from_raw(0), tid: Pid::from_raw(0), host_id: &|_| None };
+        let resolve = |path: &[u8]| self.files.resolve(caller, &self.dir, path, FinalLink::Follow);
         self.plan_launch(path.as_os_str().as_bytes(), resolve)
     }
 
@@ -98,7 +98,7 @@ impl Node {
     fn plan_launch(
         &self,
         path: &[u8],
-        resolve: impl Fn(&[u8]) -> Result<Resolved, Errno>,
+        resolve: impl Fn(&[u8]) -> Result<ResolvedPath, Errno>,
     ) -> Result<Option<Launch>, Errno> {
         let mut file = resolve(path)?;
         let mut needs_rewrite = file.needs_rewrite();
@@ -130,7 +130,7 @@ impl Node {
 
     /// Creates the symbolic link to execute, and returns the path by which the program reaches it. The link's name becomes the process name.
     fn link_program(&self, name: &OsStr, target: &Path) -> io::Result<PathBuf> {
-        let directory = self.system_folder().join(LINKS);
+        let directory = self.system_dir().join(LINKS);
         let link = directory.join(name);
         match fs::read_link(&link) {
             Ok(current) if current == target => {}
@@ -141,25 +141,25 @@ impl Node {
     }
 
     /// Resolves the path of such a link, which a program can learn from `getauxval(AT_EXECFN)`.
-    pub(crate) fn resolve_program_link(&self, path: &[u8]) -> Option<Resolved> {
-        let path = Path::new(OsStr::from_bytes(path.starts_with(FOLDER.as_bytes()).then_some(path)?));
+    pub(crate) fn resolve_program_link(&self, path: &[u8]) -> Option<ResolvedPath> {
+        let path = Path::new(OsStr::from_bytes(path.starts_with(NODE_DIR_PATH.as_bytes()).then_some(path)?));
         let name = path.strip_prefix(self.short_system_path().join(LINKS)).ok()?;
-        let target = fs::read_link(self.system_folder().join(LINKS).join(name)).ok()?;
+        let target = fs::read_link(self.system_dir().join(LINKS).join(name)).ok()?;
         Some(self.files.resolve_logical(self.files.logical_path(&target).0))
     }
 
     /// Returns a path to the node's system directory that is short, is the same in every run, and works in the node's processes.
     pub(crate) fn short_system_path(&self) -> PathBuf {
-        Path::new(FOLDER).join("..").join(SYSTEM).join(&self.machine.name)
+        Path::new(NODE_DIR_PATH).join("..").join(SYSTEM_DIR).join(&self.machine.name)
     }
 }
 
 /// Returns the interpreter of an executable script, followed by its argument if there is one. See `execve(2)`.
-fn read_interpreter_line(file: &Resolved) -> Option<Vec<Vec<u8>>> {
+fn read_interpreter_line(file: &ResolvedPath) -> Option<Vec<Vec<u8>>> {
     let path = file.is_regular_file().then(|| file.path())?;
-    let mut start = Vec::new();
-    File::open(&path).ok()?.take(MAX_LINE_BYTES).read_to_end(&mut start).ok()?;
-    let line = start.strip_prefix(b"#!")?.split(|&byte| byte == b'\n' || byte == 0).next()?;
+    let mut head = Vec::new();
+    File::open(&path).ok()?.take(MAX_LINE_BYTES).read_to_end(&mut head).ok()?;
+    let line = head.strip_prefix(b"#!")?.split(|&byte| byte == b'\n' || byte == 0).next()?;
     access(&path, AccessFlags::X_OK).ok()?;
     let line = trim_blanks(line);
     let (interpreter, argument) = line.split_at(line.iter().position(|&byte| is_blank(byte)).unwrap_or(line.len()));

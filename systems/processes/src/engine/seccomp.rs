@@ -11,112 +11,113 @@ use nix::sys::ptrace;
 use syscalls::Sysno as S;
 
 use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, Fault};
-use crate::engine::delivery::{Signals, bit};
-use crate::engine::filters::strictest;
-use crate::engine::processor::CODE;
+use crate::engine::calls::{Action, Call, CallError};
+use crate::engine::delivery::{SignalStatus, signal_bit};
+use crate::engine::filters::strictest_result;
+use crate::engine::processor::CLOCK_CODE_ADDRESS;
 use crate::engine::siginfo::Siginfo;
 use crate::engine::start::poke;
 use crate::engine::sys;
-use crate::engine::tasks::{After, Process};
+use crate::engine::tasks::{ExitAction, Process};
 use crate::error::Error;
 
 /// The instruction of a filter that returns a constant.
-const RETURN: u16 = (libc::BPF_RET | libc::BPF_K) as u16;
+const BPF_RETURN_CONSTANT: u16 = (libc::BPF_RET | libc::BPF_K) as u16;
 
 /// What a trace says that stands for one of these; for an error, it says which.
-const KILLS: u32 = 0xffff;
-const TRAPS: u32 = 0xfffe;
+const TRACE_DATA_KILL: u32 = 0xffff;
+const TRACE_DATA_TRAP: u32 = 0xfffe;
 
 /// A filter in a program's memory that was changed for the call that sets it.
 #[derive(Clone, Debug)]
-pub(crate) struct Changed {
+pub(crate) struct PatchedFilter {
     address: u64,
     original: Vec<u8>,
 }
 
 impl Engine {
     /// `seccomp`, and `prctl` in its place: a filter is changed while the kernel reads it.
-    pub(crate) fn handle_filter(&mut self, call: &Call) -> Result<Action, Fault> {
-        let sets = match call.number {
-            S::seccomp => call.int(0) as u32 == libc::SECCOMP_SET_MODE_FILTER,
-            _ => call.int(1) as u32 == libc::SECCOMP_MODE_FILTER,
+    pub(crate) fn handle_seccomp(&mut self, call: &Call) -> Result<Action, CallError> {
+        let installs_filter = match call.number {
+            S::seccomp => call.int_arg(0) as u32 == libc::SECCOMP_SET_MODE_FILTER,
+            _ => call.int_arg(1) as u32 == libc::SECCOMP_MODE_FILTER,
         };
-        if !sets {
+        if !installs_filter {
             return Ok(Action::Kernel);
         }
         // a `sock_fprog`: how many instructions, and where
         let memory = call.memory();
-        let (count, address) = (u64::from(memory.half(call.args[2])? as u16), memory.word(call.args[2] + 8)?);
-        let original = memory.bytes(address, count as usize * 8)?;
-        let changed: Vec<u8> = original.chunks_exact(8).flat_map(traced).collect();
+        let (count, address) = (u64::from(memory.read_u32(call.args[2])? as u16), memory.read_u64(call.args[2] + 8)?);
+        let original = memory.read_bytes(address, count as usize * 8)?;
+        let patched: Vec<u8> = original.chunks_exact(8).flat_map(patch_instruction).collect();
         // It may be where the program itself can't write.
-        poke(call.tid, address, &changed)?;
-        self.thread(call.thread).filter = Some(Changed { address, original });
-        Ok(Action::Then(call.entry, After::Follow(set)))
+        poke(call.tid, address, &patched)?;
+        self.thread(call.thread).pending_filter = Some(PatchedFilter { address, original });
+        Ok(Action::KernelThen(call.entry, ExitAction::Callback(finish_filter_install)))
     }
 
     /// What becomes of a call that the program's own filter refuses.
-    pub(crate) fn refused(&mut self, call: &Call) -> Result<Option<Action>, Error> {
-        let from_clock = (CODE..CODE + 0x1000).contains(&call.entry.rip);
-        if !self.tasks.processes[&call.process].hardening.filtered || from_clock {
+    pub(crate) fn enforce_program_filter(&mut self, call: &Call) -> Result<Option<Action>, Error> {
+        let from_clock = (CLOCK_CODE_ADDRESS..CLOCK_CODE_ADDRESS + 0x1000).contains(&call.entry.rip);
+        if !self.tasks.processes[&call.process].hardening.has_seccomp_filter || from_clock {
             return Ok(None);
         }
-        let why = ptrace::getevent(call.tid).map_err(Error::system("reading a ptrace event"))? as u32;
+        let trace_data = ptrace::getevent(call.tid).map_err(Error::system("reading a ptrace event"))? as u32;
         let Process { pid: process, filters, .. } = &self.tasks.processes[&call.process];
         let process = *process;
-        let why = match filters.len() {
-            _ if why == 0 => return Ok(None),
-            0 | 1 => why,
-            _ => refusal(strictest(filters, call)).unwrap_or(why),
+        let trace_data = match filters.len() {
+            _ if trace_data == 0 => return Ok(None),
+            0 | 1 => trace_data,
+            _ => denial_trace_data(strictest_result(filters, call)).unwrap_or(trace_data),
         };
-        match why {
-            KILLS => {
-                let caught = Signals::of(call.tid).is_some_and(|signals| signals.caught & bit(libc::SIGSYS) != 0);
-                sys::signal_thread(process, call.tid, if caught { libc::SIGKILL } else { libc::SIGSYS });
+        match trace_data {
+            TRACE_DATA_KILL => {
+                let has_handler =
+                    SignalStatus::read(call.tid).is_some_and(|signals| signals.caught & signal_bit(libc::SIGSYS) != 0);
+                sys::signal_thread(process, call.tid, if has_handler { libc::SIGKILL } else { libc::SIGSYS });
             }
-            TRAPS => {
-                let siginfo = Siginfo::of_refusal(call.entry.rip, call.number.id());
+            TRACE_DATA_TRAP => {
+                let siginfo = Siginfo::for_seccomp_trap(call.entry.rip, call.number.id());
                 self.signals.postpone(call.thread, siginfo);
                 sys::signal_thread(process, call.tid, libc::SIGSYS);
-                return Ok(Some(Action::Answer(i64::from(call.number.id()))));
+                return Ok(Some(Action::Return(i64::from(call.number.id()))));
             }
-            error => return Ok(Some(Action::Answer(-i64::from(error)))),
+            error => return Ok(Some(Action::Return(-i64::from(error)))),
         }
-        Ok(Some(Action::Answer(-(Errno::ENOSYS as i64))))
+        Ok(Some(Action::Return(-(Errno::ENOSYS as i64))))
     }
 }
 
 /// The same instruction, unless it refuses a call.
-fn traced(instruction: &[u8]) -> [u8; 8] {
-    let mut changed: [u8; 8] = instruction.try_into().expect("eight bytes");
-    let value = u32::from_le_bytes([changed[4], changed[5], changed[6], changed[7]]);
-    if u16::from_le_bytes([changed[0], changed[1]]) == RETURN
-        && let Some(why) = refusal(value)
+fn patch_instruction(instruction: &[u8]) -> [u8; 8] {
+    let mut patched: [u8; 8] = instruction.try_into().expect("eight bytes");
+    let value = u32::from_le_bytes([patched[4], patched[5], patched[6], patched[7]]);
+    if u16::from_le_bytes([patched[0], patched[1]]) == BPF_RETURN_CONSTANT
+        && let Some(trace_data) = denial_trace_data(value)
     {
-        changed[4..].copy_from_slice(&(libc::SECCOMP_RET_TRACE | why).to_le_bytes());
+        patched[4..].copy_from_slice(&(libc::SECCOMP_RET_TRACE | trace_data).to_le_bytes());
     }
-    changed
+    patched
 }
 
 /// What a trace says in the place of a filter's answer; `None` if that refuses nothing.
-fn refusal(answer: u32) -> Option<u32> {
-    match answer & libc::SECCOMP_RET_ACTION_FULL {
-        libc::SECCOMP_RET_ERRNO => Some((answer & libc::SECCOMP_RET_DATA).min(4095)),
-        libc::SECCOMP_RET_TRAP => Some(TRAPS),
-        libc::SECCOMP_RET_KILL_THREAD | libc::SECCOMP_RET_KILL_PROCESS => Some(KILLS),
+fn denial_trace_data(filter_result: u32) -> Option<u32> {
+    match filter_result & libc::SECCOMP_RET_ACTION_FULL {
+        libc::SECCOMP_RET_ERRNO => Some((filter_result & libc::SECCOMP_RET_DATA).min(4095)),
+        libc::SECCOMP_RET_TRAP => Some(TRACE_DATA_TRAP),
+        libc::SECCOMP_RET_KILL_THREAD | libc::SECCOMP_RET_KILL_PROCESS => Some(TRACE_DATA_KILL),
         _ => None,
     }
 }
 
 /// The kernel has read the filter: the program finds it as it was.
-fn set(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, Fault> {
-    if let Some(Changed { address, original }) = engine.thread(call.thread).filter.take() {
+fn finish_filter_install(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, CallError> {
+    if let Some(PatchedFilter { address, original }) = engine.thread(call.thread).pending_filter.take() {
         poke(call.tid, address, &original)?;
         if result >= 0 {
             engine.process(call).filters.push(Rc::new(original));
         }
     }
-    engine.process(call).hardening.filtered |= result >= 0;
+    engine.process(call).hardening.has_seccomp_filter |= result >= 0;
     Ok(result)
 }

@@ -21,24 +21,24 @@ const CHUNK_BYTES: usize = 16 << 10;
 
 impl Sockets {
     /// Finds the program's end that opened the connection to `end`, by its address: each node has a loopback of its own.
-    pub(crate) fn pair(&mut self, end: End, node: NodeId, from: SocketAddr) {
-        let opened = |other: &Connection| {
-            matches!(other.state, State::Dials(_))
+    pub(crate) fn link_peers(&mut self, end: End, node: NodeId, from: SocketAddr) {
+        let is_initiator = |other: &Connection| {
+            matches!(other.state, State::Connecting(_))
                 && other.local == from
                 && (other.node == node || !from.ip().is_loopback())
         };
-        if let Some((&opener, other)) = self.ends.iter_mut().rev().find(|(_, other)| opened(other)) {
+        if let Some((&initiator, other)) = self.ends.iter_mut().rev().find(|(_, other)| is_initiator(other)) {
             other.peer = Some(end);
-            self.ends.entry(end).and_modify(|connection| connection.peer = Some(opener));
+            self.ends.entry(end).and_modify(|connection| connection.peer = Some(initiator));
         }
     }
 
     /// So much of what `end` sent has reached the other program.
-    pub(crate) fn reached(&mut self, end: End, bytes: usize) {
+    pub(crate) fn acknowledge_bytes(&mut self, end: End, bytes: usize) {
         let Some(connection) = self.ends.get_mut(&end) else { return };
-        let was_full = connection.on_way_bytes >= WINDOW_BYTES;
-        connection.on_way_bytes = connection.on_way_bytes.saturating_sub(bytes);
-        if was_full && connection.on_way_bytes < WINDOW_BYTES {
+        let was_full = connection.in_flight_bytes >= WINDOW_BYTES;
+        connection.in_flight_bytes = connection.in_flight_bytes.saturating_sub(bytes);
+        if was_full && connection.in_flight_bytes < WINDOW_BYTES {
             // It fails when the program's end is gone, and then there is nothing to take from it.
             let _ = self.watch(end);
         }
@@ -48,13 +48,13 @@ impl Sockets {
 impl Engine {
     /// From now on the caller says by [`Engine::passed_on`] what became of the bytes that this program sends: 4 MiB are on their way at
     /// most, and then the program waits. Else that holds for connections between two programs alone.
-    pub fn pace(&mut self, end: End) {
+    pub fn enable_flow_control(&mut self, end: End) {
         self.sockets.ends.entry(end).and_modify(|connection| connection.paced = true);
     }
 
     /// So much of what a program sent has gone on, after [`Engine::pace`].
-    pub fn passed_on(&mut self, end: End, bytes: usize) {
-        self.sockets.reached(end, bytes);
+    pub fn acknowledge_sent(&mut self, end: End, bytes: usize) {
+        self.sockets.acknowledge_bytes(end, bytes);
     }
 
     /// How many bytes were [delivered](Engine::deliver) for which the program has made no room yet.
@@ -63,85 +63,88 @@ impl Engine {
     }
 
     /// Takes what programs have sent.
-    pub(crate) fn collect(&mut self) -> Result<(), Error> {
-        self.collect_printed();
+    pub(crate) fn collect_program_io(&mut self) -> Result<(), Error> {
+        self.collect_stdout();
         self.check_unread_input()?;
-        self.arrive_within(self.time.now())?;
+        self.deliver_loopback_until(self.time.now())?;
         self.collect_sent()
     }
 
     /// Takes what programs have sent on connections.
     pub(crate) fn collect_sent(&mut self) -> Result<(), Error> {
-        for end in self.sockets.clogged.clone() {
+        for end in self.sockets.backlogged.clone() {
             let node = self.sockets.ends[&end].node;
             if self.nodes[node.0].may_be_ready && self.sockets.flush(end).is_err() {
-                self.sockets.clogged.remove(&end);
+                self.sockets.backlogged.remove(&end);
             }
         }
-        let mut news = [EpollEvent::empty(); 64];
+        let mut events = [EpollEvent::empty(); 64];
         loop {
             let count =
-                self.sockets.news.wait(&mut news, EpollTimeout::ZERO).map_err(Error::system("calling epoll"))?;
-            let is = |event: &EpollEvent, flag| event.events().contains(flag);
+                self.sockets.epoll.wait(&mut events, EpollTimeout::ZERO).map_err(Error::system("calling epoll"))?;
+            let has_flag = |event: &EpollEvent, flag| event.events().contains(flag);
             // What was sent to a program before it closed its socket is something that it has not read.
-            let mut ends: Vec<(bool, End, bool)> = news[..count]
+            let mut ends: Vec<(bool, End, bool)> = events[..count]
                 .iter()
-                .map(|event| (is(event, EpollFlags::EPOLLHUP), End(event.data()), is(event, EpollFlags::EPOLLRDHUP)))
+                .map(|event| {
+                    (has_flag(event, EpollFlags::EPOLLHUP), End(event.data()), has_flag(event, EpollFlags::EPOLLRDHUP))
+                })
                 .collect();
             ends.sort_unstable();
-            for (over, end, finishes) in ends {
-                self.collect_from(end, over, finishes || over)?;
+            for (hung_up, end, write_closed) in ends {
+                self.collect_from(end, hung_up, write_closed || hung_up)?;
             }
-            if count < news.len() {
-                self.sockets.loopback.is_collected();
+            if count < events.len() {
+                self.sockets.loopback.mark_collected();
                 return Ok(());
             }
         }
     }
 
-    fn collect_from(&mut self, end: End, over: bool, ends: bool) -> Result<(), Error> {
-        if let Some(closed) = self.sockets.inboxes.remove(&end) {
-            self.sockets.by_inode.remove(&closed);
+    fn collect_from(&mut self, end: End, hung_up: bool, write_closed: bool) -> Result<(), Error> {
+        if let Some(closed_inode) = self.sockets.inboxes.remove(&end) {
+            self.sockets.by_inode.remove(&closed_inode);
             return Ok(());
         }
         let Some(connection) = self.sockets.ends.get_mut(&end) else { return Ok(()) };
-        let Some(ours) = &mut connection.ours else { return Ok(()) };
-        let room = WINDOW_BYTES - connection.on_way_bytes;
-        let (bytes, last) = read_all(ours, room, ends);
+        let Some(engine_socket) = &mut connection.engine_stream else { return Ok(()) };
+        let window_space = WINDOW_BYTES - connection.in_flight_bytes;
+        let (bytes, read_result) = read_available(engine_socket, window_space, write_closed);
         let (node, count, inode) = (connection.node, bytes.len(), connection.inode);
-        let neighbour = connection.peer.filter(|_| connection.stays);
+        let local_peer = connection.peer.filter(|_| connection.is_loopback);
         // It may have waited for room.
         self.nodes[node.0].may_be_ready = true;
-        let paced = connection.paced || connection.peer.is_some();
-        if paced {
-            connection.on_way_bytes += count;
+        let has_flow_control = connection.paced || connection.peer.is_some();
+        if has_flow_control {
+            connection.in_flight_bytes += count;
         }
         if count > 0 {
-            self.sends(end, neighbour, Segment::Bytes(bytes));
+            self.forward_segment(end, local_peer, Segment::Bytes(bytes));
         }
         let Some(connection) = self.sockets.ends.get_mut(&end) else { return Ok(()) };
-        let Some(ours) = &connection.ours else { return Ok(()) };
-        let resets = over && self.sockets.by_inode.get(&inode).is_some_and(|socket| socket.options.resets_on_close());
-        let last_segment = match last {
+        let Some(engine_socket) = &connection.engine_stream else { return Ok(()) };
+        let resets_on_close =
+            hung_up && self.sockets.by_inode.get(&inode).is_some_and(|socket| socket.options.resets_on_close());
+        let last_segment = match read_result {
             Err(error) if error.kind() == io::ErrorKind::WouldBlock => return self.count_sent(node, count),
             // There may be more. Whoever sends to the caller goes on, and others when something has arrived.
-            Ok(()) if count == room => {
-                if paced {
-                    let _ = self.sockets.news.delete(ours);
+            Ok(()) if count == window_space => {
+                if has_flow_control {
+                    let _ = self.sockets.epoll.delete(engine_socket);
                 }
                 return self.count_sent(node, count);
             }
-            Ok(()) if !resets => Segment::Finish,
+            Ok(()) if !resets_on_close => Segment::Finish,
             _ => Segment::Reset,
         };
         // It would be reported for ever.
-        let _ = self.sockets.news.delete(ours);
-        connection.finished = true;
-        if over {
-            connection.ours = None;
+        let _ = self.sockets.epoll.delete(engine_socket);
+        connection.program_finished = true;
+        if hung_up {
+            connection.engine_stream = None;
             self.sockets.forget(end);
         }
-        self.sends(end, neighbour, last_segment);
+        self.forward_segment(end, local_peer, last_segment);
         self.count_sent(node, count)
     }
 
@@ -149,23 +152,23 @@ impl Engine {
     fn count_sent(&mut self, node: NodeId, bytes: usize) -> Result<(), Error> {
         let main = self.nodes[node.0].main;
         let sender =
-            main.or_else(|| self.tasks.processes.iter().find(|(_, known)| known.node == node).map(|(&id, _)| id));
+            main.or_else(|| self.tasks.processes.iter().find(|(_, process)| process.node == node).map(|(&id, _)| id));
         sender.map_or(Ok(()), |sender| self.count_bytes(sender, node, bytes as u64))
     }
 }
 
-/// Reads what has come, `most` bytes at most, and says how that ended: with `Ok` if no more will come, or more than that is there. A socket
-/// that does not end need not be asked once more after it gave less than it could.
-fn read_all(mut ours: &UnixStream, most: usize, ends: bool) -> (Vec<u8>, io::Result<()>) {
+/// Reads what has come, `max_bytes` bytes at most, and says how that ended: with `Ok` if no more will come, or more
+/// than that is there. A socket that does not end need not be asked once more after it gave less than it could.
+fn read_available(mut engine_socket: &UnixStream, max_bytes: usize, write_closed: bool) -> (Vec<u8>, io::Result<()>) {
     let mut bytes = Vec::new();
     let mut chunk = [0; CHUNK_BYTES];
-    while bytes.len() < most {
-        let room = CHUNK_BYTES.min(most - bytes.len());
-        match ours.read(&mut chunk[..room]) {
+    while bytes.len() < max_bytes {
+        let chunk_len = CHUNK_BYTES.min(max_bytes - bytes.len());
+        match engine_socket.read(&mut chunk[..chunk_len]) {
             Ok(0) => break,
             Ok(count) => {
                 bytes.extend_from_slice(&chunk[..count]);
-                if count < room && !ends {
+                if count < chunk_len && !write_closed {
                     return (bytes, Err(io::ErrorKind::WouldBlock.into()));
                 }
             }

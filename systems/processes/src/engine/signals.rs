@@ -9,189 +9,196 @@ use nix::unistd::Pid;
 use syscalls::Sysno as S;
 
 use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, Fault};
-use crate::engine::delivery::{Signals, bit};
+use crate::engine::calls::{Action, Call, CallError};
+use crate::engine::delivery::{SignalStatus, signal_bit};
 use crate::engine::processor;
 use crate::engine::siginfo::Siginfo;
 use crate::engine::sys;
-use crate::engine::tasks::{After, Process, ProcessId, ThreadId, Wait};
+use crate::engine::tasks::{ExitAction, Process, ProcessId, ThreadId, Wait};
 use crate::error::Error;
 
 impl Engine {
-    pub(crate) fn handle_signal(&mut self, call: &Call) -> Result<Action, Fault> {
+    pub(crate) fn handle_signal(&mut self, call: &Call) -> Result<Action, CallError> {
         match call.number {
-            S::signalfd | S::signalfd4 => self.signal_descriptor(call),
+            S::signalfd | S::signalfd4 => self.handle_signalfd(call),
             S::pause => Ok(wait_for_signal(self, call, None)),
             S::rt_sigsuspend => {
-                let mask = call.memory().word(call.args[0])?;
+                let mask = call.memory().read_u64(call.args[0])?;
                 Ok(wait_for_signal(self, call, Some(mask)))
             }
-            S::rt_sigtimedwait => self.wait_for_signals(call),
+            S::rt_sigtimedwait => self.handle_sigtimedwait(call),
             _ => self.send_signal(call),
         }
     }
 
     /// What a process does at the signal of its children.
-    pub(crate) fn handle_action(&mut self, call: &Call) -> Result<Action, Fault> {
-        if call.int(0) == libc::SIGCHLD && call.args[1] != 0 {
+    pub(crate) fn handle_sigaction(&mut self, call: &Call) -> Result<Action, CallError> {
+        if call.int_arg(0) == libc::SIGCHLD && call.args[1] != 0 {
             // after the address of the handler
-            let flags = call.memory().word(call.args[1] + 8)?;
-            self.process(call).ignores_stops = flags & libc::SA_NOCLDSTOP as u64 != 0;
+            let flags = call.memory().read_u64(call.args[1] + 8)?;
+            self.process(call).ignores_child_stops = flags & libc::SA_NOCLDSTOP as u64 != 0;
         }
         Ok(Action::Kernel)
     }
 
     /// `rt_sigtimedwait`: it waits for signals that are blocked otherwise.
-    fn wait_for_signals(&mut self, call: &Call) -> Result<Action, Fault> {
-        let awaited = call.memory().word(call.args[0])?;
-        if Signals::of(call.tid).is_some_and(|signals| signals.pending() & awaited != 0) {
-            return Ok(Action::Then(call.entry, After::Follow(took_signal)));
+    fn handle_sigtimedwait(&mut self, call: &Call) -> Result<Action, CallError> {
+        let wait_mask = call.memory().read_u64(call.args[0])?;
+        if SignalStatus::read(call.tid).is_some_and(|signals| signals.pending() & wait_mask != 0) {
+            return Ok(Action::KernelThen(call.entry, ExitAction::Callback(finish_sigtimedwait)));
         }
         let deadline = match call.args[2] {
             0 => None,
-            time => Some(self.deadline(call, call.memory().timespec(time)?)),
+            timeout_address => Some(self.deadline(call, call.memory().read_timespec(timeout_address)?)),
         };
-        self.thread(call.thread).awaited = awaited;
+        self.thread(call.thread).awaited_signals = wait_mask;
         Ok(Action::Wait(Wait::Signal, deadline))
     }
 
     /// `kill` and its relatives.
-    fn send_signal(&mut self, call: &Call) -> Result<Action, Fault> {
-        let number = call.int(0);
-        if matches!(call.number, S::kill) && call.int(1) == 0 && self.tasks.is_zombie(call.node, number) {
-            return Ok(Action::Answer(0));
+    fn send_signal(&mut self, call: &Call) -> Result<Action, CallError> {
+        let target_id = call.int_arg(0);
+        if matches!(call.number, S::kill) && call.int_arg(1) == 0 && self.tasks.is_zombie(call.node, target_id) {
+            return Ok(Action::Return(0));
         }
         let (process, signal) = match call.number {
-            S::kill if number <= 0 => return self.signal_group(call),
-            S::kill | S::rt_sigqueueinfo => (self.tasks.find_process(call.node, number)?, call.int(1)),
+            S::kill if target_id <= 0 => return self.signal_group(call),
+            S::kill | S::rt_sigqueueinfo => (self.tasks.find_process(call.node, target_id)?, call.int_arg(1)),
             S::pidfd_send_signal => {
-                (self.tasks.find_process(call.node, self.number_behind(call, number)?)?, call.int(1))
+                (self.tasks.find_process(call.node, self.virtual_pid_from_pidfd(call, target_id)?)?, call.int_arg(1))
             }
-            S::tkill => (self.tasks.threads[&self.tasks.find_thread(call.node, number)?].process, call.int(1)),
+            S::tkill => (self.tasks.threads[&self.tasks.find_thread(call.node, target_id)?].process, call.int_arg(1)),
             // tgkill, rt_tgsigqueueinfo
-            _ => (self.tasks.find_process(call.node, number)?, call.int(2)),
+            _ => (self.tasks.find_process(call.node, target_id)?, call.int_arg(2)),
         };
-        if self.stops_or_continues(process, signal) {
+        if self.apply_job_control_signal(process, signal) {
             return Ok(Action::Yield);
         }
         if signal == libc::SIGKILL {
-            self.leave_all_mutexes(process);
+            self.release_all_robust_mutexes(process);
         }
         let pid = self.tasks.processes[&process].pid.as_raw() as u64;
         let registers = match call.number {
             S::pidfd_send_signal => call.entry,
             S::tkill => {
-                let thread = self.tasks.find_thread(call.node, number)?;
-                call.with(|args| args[0] = self.tasks.threads[&thread].tid.as_raw() as u64)
+                let thread = self.tasks.find_thread(call.node, target_id)?;
+                call.with_args(|args| args[0] = self.tasks.threads[&thread].tid.as_raw() as u64)
             }
             S::tgkill | S::rt_tgsigqueueinfo => {
-                let thread = self.tasks.find_thread(call.node, call.int(1))?;
-                call.with(|args| (args[0], args[1]) = (pid, self.tasks.threads[&thread].tid.as_raw() as u64))
+                let thread = self.tasks.find_thread(call.node, call.int_arg(1))?;
+                call.with_args(|args| (args[0], args[1]) = (pid, self.tasks.threads[&thread].tid.as_raw() as u64))
             }
-            _ => call.with(|args| args[0] = pid),
+            _ => call.with_args(|args| args[0] = pid),
         };
-        Ok(Action::Then(registers, After::Signalled(process)))
+        Ok(Action::KernelThen(registers, ExitAction::Signalled(process)))
     }
 
     /// `kill` of a process group, or of all processes of the node but the caller's.
-    fn signal_group(&mut self, call: &Call) -> Result<Action, Fault> {
-        let (number, signal) = (call.int(0), call.int(1));
-        let group = if number == 0 { self.process(call).group } else { -number };
-        let all = number == -1;
-        let meant = |process: &Process| process.node == call.node && (all || process.group == group);
+    fn signal_group(&mut self, call: &Call) -> Result<Action, CallError> {
+        let (target_id, signal) = (call.int_arg(0), call.int_arg(1));
+        let group = if target_id == 0 { self.process(call).group } else { -target_id };
+        let is_broadcast = target_id == -1;
+        let is_target = |process: &Process| process.node == call.node && (is_broadcast || process.group == group);
         let targets: Vec<ProcessId> = self
             .tasks
             .processes
             .iter()
-            .filter(|(id, process)| meant(process) && !(all && **id == call.process))
+            .filter(|(id, process)| is_target(process) && !(is_broadcast && **id == call.process))
             .map(|(&id, _)| id)
             .collect();
         if targets.is_empty() {
             return Err(Errno::ESRCH.into());
         }
         // Whoever is in the group itself comes last: it may end.
-        let (own, others): (Vec<_>, Vec<_>) = targets.into_iter().partition(|&id| id == call.process);
-        for id in others {
-            if !self.stops_or_continues(id, signal) {
+        let (caller, other_targets): (Vec<_>, Vec<_>) = targets.into_iter().partition(|&id| id == call.process);
+        for id in other_targets {
+            if !self.apply_job_control_signal(id, signal) {
                 let pid = self.tasks.processes[&id].pid.as_raw() as u64;
-                self.call_first(call, S::kill.id() as u64, [pid, signal as u64, 0, 0, 0, 0])?;
-                self.signal_sent(id)?;
+                self.inject_syscall(call, S::kill.id() as u64, [pid, signal as u64, 0, 0, 0, 0])?;
+                self.after_signal_sent(id)?;
             }
         }
-        match own.first() {
-            Some(&id) if !self.stops_or_continues(id, signal) => {
+        match caller.first() {
+            Some(&id) if !self.apply_job_control_signal(id, signal) => {
                 let pid = self.tasks.processes[&id].pid.as_raw() as u64;
-                Ok(Action::Then(call.with(|args| args[0] = pid), After::Signalled(id)))
+                Ok(Action::KernelThen(call.with_args(|args| args[0] = pid), ExitAction::Signalled(id)))
             }
             _ => Ok(Action::Yield),
         }
     }
 
     /// The kernel has sent a signal: who takes it runs next, and whom it killed is buried before anybody runs.
-    pub(crate) fn signal_sent(&mut self, to: ProcessId) -> Result<(), Fault> {
-        let Some(process) = self.tasks.processes.get(&to) else { return Ok(()) };
+    pub(crate) fn after_signal_sent(&mut self, target: ProcessId) -> Result<(), CallError> {
+        let Some(process) = self.tasks.processes.get(&target) else { return Ok(()) };
         // SIGKILL works at once, also on a process that stands.
-        let dies = |signals: Signals| signals.dead || signals.pending() & bit(libc::SIGKILL) != 0;
-        let (pid, number) = (process.pid, process.number);
-        if Signals::of(pid).is_none_or(dies) {
-            self.kill_all(|process| process.pid == pid && process.number == number)?;
+        let is_dying = |signals: SignalStatus| signals.is_dead || signals.pending() & signal_bit(libc::SIGKILL) != 0;
+        let (pid, virtual_pid) = (process.pid, process.virtual_pid);
+        if SignalStatus::read(pid).is_none_or(is_dying) {
+            self.kill_all(|process| process.pid == pid && process.virtual_pid == virtual_pid)?;
         }
-        self.signals.mark(to);
+        self.signals.mark(target);
         Ok(())
     }
 
     /// The number of the process behind a descriptor, also of a child that has ended.
-    pub(crate) fn number_behind(&self, call: &Call, descriptor: i32) -> Result<i32, Errno> {
-        let pid = pid_behind(call, descriptor)?;
-        let child = self.tasks.processes[&call.process].ended_children.iter().find(|(_, child)| child.pid == pid);
-        let lives = || self.tasks.processes.values().find(|process| process.pid == pid && process.node == call.node);
-        child.map(|(&number, _)| number).or_else(|| lives().map(|process| process.number)).ok_or(Errno::ECHILD)
+    pub(crate) fn virtual_pid_from_pidfd(&self, call: &Call, descriptor: i32) -> Result<i32, Errno> {
+        let pid = host_pid_from_pidfd(call, descriptor)?;
+        let child = self.tasks.processes[&call.process].zombie_children.iter().find(|(_, child)| child.pid == pid);
+        let find_live_process =
+            || self.tasks.processes.values().find(|process| process.pid == pid && process.node == call.node);
+        child
+            .map(|(&virtual_pid, _)| virtual_pid)
+            .or_else(|| find_live_process().map(|process| process.virtual_pid))
+            .ok_or(Errno::ECHILD)
     }
 
     /// A signal is about to come to a thread: says which one, or 0 if the engine has seen to it.
-    pub(crate) fn take_signal(&mut self, id: ThreadId, signal: i32) -> Result<i32, Error> {
+    pub(crate) fn prepare_signal_delivery(&mut self, id: ThreadId, signal: i32) -> Result<i32, Error> {
         let thread = self.thread(id);
-        let (tid, process, entry) = (thread.tid, thread.process, thread.entry);
-        if let Some(how) = thread.restart.take() {
-            crate::engine::turn::survives(ptrace::setregs(tid, processor::ended(&entry, -how)))?;
+        let (tid, process, entry) = (thread.tid, thread.process, thread.entry_registers);
+        if let Some(restart_errno) = thread.restart_code.take() {
+            crate::engine::turn::ignore_esrch(ptrace::setregs(tid, processor::finish_syscall(&entry, -restart_errno)))?;
         }
         if signal == libc::SIGSTOP {
             // The engine sends this to look at a thread, and nobody else does.
             return Ok(0);
         }
-        if is_stop(signal) && self.stops_or_continues(process, signal) {
+        if is_stop_signal(signal) && self.apply_job_control_signal(process, signal) {
             return Ok(0);
         }
         let postponed = self.signals.take_postponed(id, signal);
-        let info = postponed.or_else(|| sys::siginfo(tid).ok().map(|info| self.translate(process, info)));
-        let signals = Signals::of(tid);
-        if signals.is_some_and(|signals| signals.kills(signal)) {
-            self.leave_all_mutexes(process);
+        let info = postponed.or_else(|| sys::siginfo(tid).ok().map(|info| self.translate_siginfo(process, info)));
+        let signals = SignalStatus::read(tid);
+        if signals.is_some_and(|signals| signals.is_fatal(signal)) {
+            self.release_all_robust_mutexes(process);
         }
-        if signals.is_some_and(|signals| signals.caught & bit(signal) != 0)
-            && let Some(partial) = self.thread(id).partial.take()
+        if signals.is_some_and(|signals| signals.caught & signal_bit(signal) != 0)
+            && let Some(partial) = self.thread(id).partial_transfer.take()
         {
             // The thread was about to continue a long write. As on Linux, the write returns before the handler runs.
-            crate::engine::turn::survives(ptrace::setregs(tid, processor::ended(&entry, partial.done as i64)))?;
+            crate::engine::turn::ignore_esrch(ptrace::setregs(
+                tid,
+                processor::finish_syscall(&entry, partial.done as i64),
+            ))?;
         }
         if let Some(info) = info {
-            crate::engine::turn::survives(sys::set_siginfo(tid, &info))?;
+            crate::engine::turn::ignore_esrch(sys::set_siginfo(tid, &info))?;
         }
         Ok(signal)
     }
 
     /// A signal came while a thread did something for the engine: it comes again when that is done.
-    pub(crate) fn postpone(&mut self, call: &Call) {
+    pub(crate) fn postpone_signal(&mut self, call: &Call) {
         if let Ok(info) = sys::siginfo(call.tid)
             && info.signal() != libc::SIGSTOP
         {
-            let info = self.translate(call.process, info);
+            let info = self.translate_siginfo(call.process, info);
             self.signals.postpone(call.thread, info);
         }
     }
 
     /// Sends the postponed signals of a thread again.
-    pub(crate) fn send_postponed(&mut self, call: &Call) {
+    pub(crate) fn resend_postponed_signals(&mut self, call: &Call) {
         for signal in self.signals.postponed_for(call.thread) {
             sys::signal_thread(self.tasks.processes[&call.process].pid, call.tid, signal);
             self.signals.mark(call.process);
@@ -199,31 +206,34 @@ impl Engine {
     }
 
     /// Stops a process, or lets it go on, if that is what this signal does to it. Says whether nothing is left to do.
-    fn stops_or_continues(&mut self, id: ProcessId, signal: i32) -> bool {
+    fn apply_job_control_signal(&mut self, id: ProcessId, signal: i32) -> bool {
         let process = self.tasks.processes.get_mut(&id).expect("signals are only sent to live processes");
         let (pid, stopped) = (process.pid, process.stopped);
         if signal == libc::SIGCONT && stopped {
             process.stopped = false;
-            self.tell_parent(id, News { code: libc::CLD_CONTINUED, status: libc::SIGCONT });
+            self.notify_parent_of_state_change(
+                id,
+                ChildStateChange { code: libc::CLD_CONTINUED, status: libc::SIGCONT },
+            );
         }
-        let signals = if is_stop(signal) { Signals::of(pid) } else { None };
-        let Some(signals) = signals.filter(|signals| signals.caught & bit(signal) == 0) else { return false };
+        let signals = if is_stop_signal(signal) { SignalStatus::read(pid) } else { None };
+        let Some(signals) = signals.filter(|signals| signals.caught & signal_bit(signal) == 0) else { return false };
         if !stopped && (signal == libc::SIGSTOP || !signals.ignores(signal)) {
             self.tasks.processes.get_mut(&id).expect("the entry was looked up above").stopped = true;
-            self.tell_parent(id, News { code: libc::CLD_STOPPED, status: signal });
+            self.notify_parent_of_state_change(id, ChildStateChange { code: libc::CLD_STOPPED, status: signal });
         }
         true
     }
 
-    fn tell_parent(&mut self, id: ProcessId, news: News) {
+    fn notify_parent_of_state_change(&mut self, id: ProcessId, change: ChildStateChange) {
         let process = self.tasks.processes.get_mut(&id).expect("the process is alive");
-        process.news = Some(news);
-        let (parent, number) = (process.parent, process.number);
+        process.unreported_state_change = Some(change);
+        let (parent, virtual_pid) = (process.parent, process.virtual_pid);
         if let Some(parent) = parent.filter(|parent| self.tasks.processes.contains_key(parent)) {
-            let known = self.tasks.processes.get_mut(&parent).expect("the entry was looked up above");
-            if !known.ignores_stops {
-                known.sent.push(Siginfo::of_child(news.code, number, news.status));
-                sys::signal(known.pid, libc::SIGCHLD);
+            let parent_process = self.tasks.processes.get_mut(&parent).expect("the entry was looked up above");
+            if !parent_process.ignores_child_stops {
+                parent_process.sent_siginfos.push(Siginfo::for_child(change.code, virtual_pid, change.status));
+                sys::kill(parent_process.pid, libc::SIGCHLD);
                 self.signals.mark(parent);
             }
             self.wake_waiting_parent(parent);
@@ -233,13 +243,13 @@ impl Engine {
 
 /// A process was stopped or goes on: see `waitid(2)`.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct News {
+pub(crate) struct ChildStateChange {
     pub(crate) code: i32,
     pub(crate) status: i32,
 }
 
 /// The real number of the process that a descriptor stands for.
-fn pid_behind(call: &Call, descriptor: i32) -> Result<Pid, Errno> {
+fn host_pid_from_pidfd(call: &Call, descriptor: i32) -> Result<Pid, Errno> {
     let text = fs::read_to_string(format!("/proc/{}/fdinfo/{descriptor}", call.tid)).map_err(|_| Errno::EBADF)?;
     let pid = text.lines().find_map(|line| line.strip_prefix("Pid:")).and_then(|pid| pid.trim().parse().ok());
     // `pidfd_send_signal` also accepts the directory `/proc/<pid>`.
@@ -250,22 +260,22 @@ fn pid_behind(call: &Call, descriptor: i32) -> Result<Pid, Errno> {
     pid.or_else(from_directory).map(Pid::from_raw).ok_or(Errno::EBADF)
 }
 
-fn is_stop(signal: i32) -> bool {
+fn is_stop_signal(signal: i32) -> bool {
     matches!(signal, libc::SIGSTOP | libc::SIGTSTP | libc::SIGTTIN | libc::SIGTTOU)
 }
 
 fn wait_for_signal(engine: &mut Engine, call: &Call, mask: Option<u64>) -> Action {
-    if Signals::of(call.tid).is_some_and(|signals| signals.interrupt(mask)) {
+    if SignalStatus::read(call.tid).is_some_and(|signals| signals.would_interrupt(mask)) {
         return Action::Kernel;
     }
-    engine.thread(call.thread).mask = mask;
+    engine.thread(call.thread).wait_sigmask = mask;
     Action::Wait(Wait::Signal, None)
 }
 
 /// `rt_sigtimedwait` took a signal.
-fn took_signal(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, Fault> {
+fn finish_sigtimedwait(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, CallError> {
     if result > 0 && call.args[1] != 0 {
-        let info = engine.translate(call.process, Siginfo(call.memory().read(call.args[1])?));
+        let info = engine.translate_siginfo(call.process, Siginfo(call.memory().read(call.args[1])?));
         call.memory().write(call.args[1], &info.0)?;
     }
     Ok(result)

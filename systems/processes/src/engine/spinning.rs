@@ -25,273 +25,290 @@ use nix::unistd::Pid;
 use crate::engine::Engine;
 use crate::engine::endless_loops::{Point, Unproven, point, prove_endless, visited_once};
 use crate::engine::memory::Memory;
-use crate::engine::processor::{PAUSE, RESUME, Registers, reads_flags};
-use crate::engine::sys::{self, Stop, Until};
+use crate::engine::processor::{PAUSE, RESUME_FLAG, Registers, reads_flags};
+use crate::engine::sys::{self, ResumeMode, Stop};
 use crate::engine::tasks::{Thread, ThreadId, Wait};
-use crate::engine::turn::survives;
+use crate::engine::turn::ignore_esrch;
 use crate::error::Error;
 
 /// The longest loop that gets a breakpoint, in instructions: an interpreter takes hundreds for an empty one. Each further look at a silent
 /// thread finds loops that are so much longer.
-const LONGEST_LOOP: usize = 1000;
+const MAX_LOOP_INSTRUCTIONS: usize = 1000;
 
 /// A loop whose registers came back so often looks at no counter, not in memory either: comparing it would change the flags.
-const ROUNDS: usize = 16;
+const CONFIRMATION_ITERATIONS: usize = 16;
 
 /// After the first preemption on a node, the run is already nondeterministic. Later preemptions come after this much CPU time.
-const REPEATED_PREEMPTION: Duration = Duration::from_secs(1);
+const REPEATED_PREEMPTION_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The missing feature that is reported at a node's first preemption.
 pub(crate) const PREEMPTION: &str =
     "deterministic preemption of a long computation without system calls (this run may not replay)";
 
-/// The search for a loop covers at most this many times [`LONGEST_LOOP`] instructions.
-const MAX_LOOKS: u32 = 8;
+/// The search for a loop covers at most this many times [`MAX_LOOP_INSTRUCTIONS`] instructions.
+const MAX_INSPECTIONS: u32 = 8;
 
 /// A thread that makes way waits for this long.
-const WAY: Duration = Duration::from_millis(100);
+const YIELD_DURATION: Duration = Duration::from_millis(100);
 
 /// From one place at which a loop makes way to the next: a prime above the length of any, so that each place has its turn.
-const STRIDE: usize = 10_007;
+const YIELD_POINT_STRIDE: usize = 10_007;
 
 /// Processors have no more breakpoints.
-const BREAKPOINTS: usize = 4;
+const MAX_BREAKPOINTS: usize = 4;
 
 /// Where threads of a process wait by spinning, and how many instructions a round takes.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub(crate) struct Spin {
-    place: u64,
-    round: usize,
+pub(crate) struct SpinLoop {
+    address: u64,
+    loop_length: usize,
 }
 
 /// What becomes of a thread that was led from instruction to instruction.
 #[derive(Debug)]
-pub(crate) enum Led {
+pub(crate) enum StepOutcome {
     /// It goes on.
-    On,
+    Continue,
     /// It waits.
-    Waits,
+    Suspended,
     /// It stopped for another reason, which is still to be seen to.
     Stopped(Pid, Stop),
 }
 
 impl Engine {
     /// A thread is silent for long: finds out whether it waits by spinning, and lets it wait then.
-    pub(crate) fn look_at_silence(&mut self, id: ThreadId, silent_for: Duration) -> Result<Led, Error> {
+    pub(crate) fn detect_spin_loop(
+        &mut self,
+        id: ThreadId,
+        time_since_syscall: Duration,
+    ) -> Result<StepOutcome, Error> {
         let tid = self.tasks.threads[&id].tid;
-        if !self.others_matter(id) {
-            return Ok(Led::On);
+        if !self.can_be_unblocked(id) {
+            return Ok(StepOutcome::Continue);
         }
-        self.thread(id).looks = (self.tasks.threads[&id].looks + 1).min(MAX_LOOKS);
-        let (longest, memory) = (LONGEST_LOOP * self.tasks.threads[&id].looks as usize, Memory(tid));
-        let mut path = vec![registers(tid)?];
-        let round = loop {
-            if let stopped @ Led::Stopped(..) = self.lead(id, 1)? {
+        self.thread(id).spin_inspections = (self.tasks.threads[&id].spin_inspections + 1).min(MAX_INSPECTIONS);
+        let (max_steps, memory) =
+            (MAX_LOOP_INSTRUCTIONS * self.tasks.threads[&id].spin_inspections as usize, Memory(tid));
+        let mut path = vec![read_registers(tid)?];
+        let loop_length = loop {
+            if let stopped @ StepOutcome::Stopped(..) = self.single_step(id, 1)? {
                 return Ok(stopped);
             }
-            let now = registers(tid)?;
+            let current = read_registers(tid)?;
             match path.len() {
-                length if is_alike(memory, &now, &path[0]) => break length,
-                length if length == longest => return self.look_at_changing_loop(id, &path, silent_for),
-                _ => path.push(now),
+                length if registers_match(memory, &current, &path[0]) => break length,
+                length if length == max_steps => return self.inspect_changing_loop(id, &path, time_since_syscall),
+                _ => path.push(current),
             }
         };
-        let (mut counts, vectors) = (false, vector_registers(tid)?);
-        for step in 1..=ROUNDS * round {
-            if let stopped @ Led::Stopped(..) = self.lead(id, 1)? {
+        let (mut has_counter, initial_vector_registers) = (false, vector_registers(tid)?);
+        for step in 1..=CONFIRMATION_ITERATIONS * loop_length {
+            if let stopped @ StepOutcome::Stopped(..) = self.single_step(id, 1)? {
                 return Ok(stopped);
             }
-            let now = registers(tid)?;
-            if !is_alike(memory, &now, &path[step % round]) {
-                return self.look_at_changing_loop(id, &path, silent_for);
+            let current = read_registers(tid)?;
+            if !registers_match(memory, &current, &path[step % loop_length]) {
+                return self.inspect_changing_loop(id, &path, time_since_syscall);
             }
-            counts |= now != path[step % round];
+            has_counter |= current != path[step % loop_length];
         }
         // A floating-point or SIMD computation may leave all general registers unchanged.
-        if vector_registers(tid)? != vectors {
-            return self.look_at_changing_loop(id, &path, silent_for);
+        if vector_registers(tid)? != initial_vector_registers {
+            return self.inspect_changing_loop(id, &path, time_since_syscall);
         }
-        if counts || round > LONGEST_LOOP {
-            return self.make_way_in(id, visited_once(path.iter().map(point)), silent_for);
+        if has_counter || loop_length > MAX_LOOP_INSTRUCTIONS {
+            return self.yield_in_loop(id, visited_once(path.iter().map(point)), time_since_syscall);
         }
         // Who does not have to wait never comes to the instruction that is made for this.
-        let places = || path.iter().map(|registers| registers.rip);
-        let pause = places().find(|&place| memory.read(place).is_ok_and(|code| code == PAUSE));
-        let place = pause.or(places().max()).expect("the instruction path is not empty");
-        while registers(tid)?.rip != place {
-            if let stopped @ Led::Stopped(..) = self.lead(id, 1)? {
+        let addresses = || path.iter().map(|registers| registers.rip);
+        let pause = addresses().find(|&address| memory.read(address).is_ok_and(|code| code == PAUSE));
+        let address = pause.or(addresses().max()).expect("the instruction path is not empty");
+        while read_registers(tid)?.rip != address {
+            if let stopped @ StepOutcome::Stopped(..) = self.single_step(id, 1)? {
                 return Ok(stopped);
             }
         }
-        let spin = Spin { place, round };
-        let known = &mut self
+        let spin = SpinLoop { address, loop_length };
+        let known_spins = &mut self
             .tasks
             .processes
             .get_mut(&self.tasks.threads[&id].process)
             .expect("a live thread has a live process")
-            .spins;
-        if known.iter().all(|known| known.place != place) && known.len() < BREAKPOINTS {
-            known.push(spin);
+            .spin_loops;
+        if known_spins.iter().all(|known_spins| known_spins.address != address) && known_spins.len() < MAX_BREAKPOINTS {
+            known_spins.push(spin);
         }
-        Ok(self.let_spin(id, spin))
+        Ok(self.suspend_spinning_thread(id, spin))
     }
 
     /// Handles a thread whose registers change from round to round of `path`. It makes way if the changes cannot end its loop.
-    fn look_at_changing_loop(&mut self, id: ThreadId, path: &[Registers], silent_for: Duration) -> Result<Led, Error> {
+    fn inspect_changing_loop(
+        &mut self,
+        id: ThreadId,
+        path: &[Registers],
+        time_since_syscall: Duration,
+    ) -> Result<StepOutcome, Error> {
         let tid = self.tasks.threads[&id].tid;
-        let start = registers(tid)?;
-        if !path.iter().any(|before| point(before) == point(&start)) {
-            return Ok(self.make_way(id, silent_for));
+        let start = read_registers(tid)?;
+        if !path.iter().any(|earlier| point(earlier) == point(&start)) {
+            return Ok(self.preempt_if_overdue(id, time_since_syscall));
         }
         // A breakpoint would look like a completed step.
         sys::set_breakpoints(tid, &[]);
-        self.thread(id).breakpoints = 0;
+        self.thread(id).breakpoint_count = 0;
         let endless = match prove_endless(tid, start) {
             Ok(endless) => endless,
-            Err(Unproven::MayEnd) => return Ok(self.make_way(id, silent_for)),
-            Err(Unproven::Ended(stop)) => return Ok(Led::Stopped(tid, stop)),
+            Err(Unproven::MayEnd) => return Ok(self.preempt_if_overdue(id, time_since_syscall)),
+            Err(Unproven::Ended(stop)) => return Ok(StepOutcome::Stopped(tid, stop)),
         };
-        let led = self.make_way_in(id, endless.points, silent_for)?;
-        if matches!(led, Led::Waits) {
-            let read = |(address, size)| Some((address, Memory(tid).bytes(address, size).ok()?));
+        let outcome = self.yield_in_loop(id, endless.points, time_since_syscall)?;
+        if matches!(outcome, StepOutcome::Suspended) {
+            let read = |(address, size)| Some((address, Memory(tid).read_bytes(address, size).ok()?));
             self.thread(id).spin_inputs = endless.inputs.into_iter().filter_map(read).collect();
         }
-        Ok(led)
+        Ok(outcome)
     }
 
     /// A thread came to a breakpoint, or waits there: says whether it spins still.
-    pub(crate) fn look_at_spin(&mut self, id: ThreadId, spin: Spin) -> Result<Led, Error> {
+    pub(crate) fn recheck_spin_loop(&mut self, id: ThreadId, spin: SpinLoop) -> Result<StepOutcome, Error> {
         let tid = self.tasks.threads[&id].tid;
-        let start = registers(tid)?;
+        let start = read_registers(tid)?;
         // None of them may stop it on its way round.
         sys::set_breakpoints(tid, &[]);
-        self.thread(id).breakpoints = 0;
-        if let stopped @ Led::Stopped(..) = self.lead(id, spin.round)? {
+        self.thread(id).breakpoint_count = 0;
+        if let stopped @ StepOutcome::Stopped(..) = self.single_step(id, spin.loop_length)? {
             return Ok(stopped);
         }
-        if registers(tid)? == start && self.others_matter(id) {
-            return Ok(self.let_spin(id, spin));
+        if read_registers(tid)? == start && self.can_be_unblocked(id) {
+            return Ok(self.suspend_spinning_thread(id, spin));
         }
-        Ok(Led::On)
+        Ok(StepOutcome::Continue)
     }
 
     /// The place at which a thread stands, if threads of its process spin there.
-    pub(crate) fn known_spin(&self, id: ThreadId) -> Result<Option<Spin>, Error> {
+    pub(crate) fn known_spin(&self, id: ThreadId) -> Result<Option<SpinLoop>, Error> {
         let thread = &self.tasks.threads[&id];
-        let known = &self.tasks.processes[&thread.process].spins;
-        if known.is_empty() {
+        let known_spins = &self.tasks.processes[&thread.process].spin_loops;
+        if known_spins.is_empty() {
             return Ok(None);
         }
-        let place = registers(thread.tid)?.rip;
-        Ok(known.iter().find(|spin| spin.place == place).copied())
+        let address = read_registers(thread.tid)?.rip;
+        Ok(known_spins.iter().find(|spin| spin.address == address).copied())
     }
 
     /// Sets the breakpoints of a thread that is about to run, and lets it pass the one at which it may stand.
-    pub(crate) fn watch_spins(&mut self, id: ThreadId) -> Result<(), Error> {
+    pub(crate) fn set_spin_breakpoints(&mut self, id: ThreadId) -> Result<(), Error> {
         let thread = &self.tasks.threads[&id];
         let tid = thread.tid;
-        let spins = &self.tasks.processes[&thread.process].spins;
-        if spins.len() == thread.breakpoints {
+        let spins = &self.tasks.processes[&thread.process].spin_loops;
+        if spins.len() == thread.breakpoint_count {
             return Ok(());
         }
-        let places: Vec<u64> = spins.iter().map(|spin| spin.place).collect();
+        let addresses: Vec<u64> = spins.iter().map(|spin| spin.address).collect();
         // Where a machine has none, each wait takes its time to be found out.
-        sys::set_breakpoints(tid, &places);
-        self.thread(id).breakpoints = places.len();
-        let start = registers(tid)?;
-        if places.contains(&start.rip) {
-            survives(ptrace::setregs(tid, Registers { eflags: start.eflags | RESUME, ..start }))?;
+        sys::set_breakpoints(tid, &addresses);
+        self.thread(id).breakpoint_count = addresses.len();
+        let start = read_registers(tid)?;
+        if addresses.contains(&start.rip) {
+            ignore_esrch(ptrace::setregs(tid, Registers { eflags: start.eflags | RESUME_FLAG, ..start }))?;
         }
         Ok(())
     }
 
-    fn let_spin(&mut self, id: ThreadId, spin: Spin) -> Led {
+    fn suspend_spinning_thread(&mut self, id: ThreadId, spin: SpinLoop) -> StepOutcome {
         self.thread(id).spin = Some(spin);
-        self.watchdog.preempted();
-        self.hold(id, Wait::Spin, None);
-        Led::Waits
+        self.watchdog.record_preemption();
+        self.block_thread(id, Wait::Spin, None);
+        StepOutcome::Suspended
     }
 
     /// Preempts a thread that is not known to spin, but only as the last resort before the watchdog kills it.
-    fn make_way(&mut self, id: ThreadId, silent_for: Duration) -> Led {
+    fn preempt_if_overdue(&mut self, id: ThreadId, time_since_syscall: Duration) -> StepOutcome {
         let node = self.tasks.threads[&id].node;
-        let is_repeated = self.nodes[node.0].lacks.contains(&PREEMPTION) && silent_for >= REPEATED_PREEMPTION;
-        if !is_repeated && silent_for < self.bounds.silence / 2 {
-            return Led::On;
+        let is_repeated =
+            self.nodes[node.0].lacks.contains(&PREEMPTION) && time_since_syscall >= REPEATED_PREEMPTION_INTERVAL;
+        if !is_repeated && time_since_syscall < self.bounds.silence / 2 {
+            return StepOutcome::Continue;
         }
-        self.lacks(node, PREEMPTION);
-        self.let_others_run(id)
+        self.report_unsupported_feature(node, PREEMPTION);
+        self.yield_to_other_threads(id)
     }
 
     /// Lets a thread make way at one of the `points` that each round of its loop passes. The first choice is in the outermost function, which
     /// holds the fewest locks.
-    fn make_way_in(&mut self, id: ThreadId, points: BTreeSet<Point>, silent_for: Duration) -> Result<Led, Error> {
+    fn yield_in_loop(
+        &mut self,
+        id: ThreadId,
+        points: BTreeSet<Point>,
+        time_since_syscall: Duration,
+    ) -> Result<StepOutcome, Error> {
         let mut points = Vec::from_iter(points);
         points.sort_by_key(|&(rsp, rip)| (Reverse(rsp), rip));
-        let Some(nth) = (self.tasks.threads[&id].ways * STRIDE).checked_rem(points.len()) else {
-            return Ok(self.make_way(id, silent_for));
+        let Some(index) = (self.tasks.threads[&id].yield_count * YIELD_POINT_STRIDE).checked_rem(points.len()) else {
+            return Ok(self.preempt_if_overdue(id, time_since_syscall));
         };
-        for _ in 0..=LONGEST_LOOP * MAX_LOOKS as usize {
-            if point(&registers(self.tasks.threads[&id].tid)?) == points[nth] {
-                self.thread(id).ways += 1;
-                return Ok(self.let_others_run(id));
+        for _ in 0..=MAX_LOOP_INSTRUCTIONS * MAX_INSPECTIONS as usize {
+            if point(&read_registers(self.tasks.threads[&id].tid)?) == points[index] {
+                self.thread(id).yield_count += 1;
+                return Ok(self.yield_to_other_threads(id));
             }
-            if let stopped @ Led::Stopped(..) = self.lead(id, 1)? {
+            if let stopped @ StepOutcome::Stopped(..) = self.single_step(id, 1)? {
                 return Ok(stopped);
             }
         }
-        Ok(Led::On)
+        Ok(StepOutcome::Continue)
     }
 
-    fn let_others_run(&mut self, id: ThreadId) -> Led {
-        self.thread(id).looks = 0;
-        self.watchdog.preempted();
-        let soon = self.time.now() + WAY;
-        self.hold(id, Wait::Spin, Some(soon));
-        Led::Waits
+    fn yield_to_other_threads(&mut self, id: ThreadId) -> StepOutcome {
+        self.thread(id).spin_inspections = 0;
+        self.watchdog.record_preemption();
+        let deadline = self.time.now() + YIELD_DURATION;
+        self.block_thread(id, Wait::Spin, Some(deadline));
+        StepOutcome::Suspended
     }
 
     /// Leads a thread over so many instructions.
-    fn lead(&self, id: ThreadId, instructions: usize) -> Result<Led, Error> {
+    fn single_step(&self, id: ThreadId, instructions: usize) -> Result<StepOutcome, Error> {
         let tid = self.tasks.threads[&id].tid;
-        let mut left = instructions;
-        while left > 0 {
-            survives(sys::run(tid, Until::Step, 0))?;
+        let mut remaining = instructions;
+        while remaining > 0 {
+            ignore_esrch(sys::resume(tid, ResumeMode::Step, 0))?;
             match sys::wait(Some(tid)).map_err(Error::system("waiting for a program"))? {
                 // A late interruption by the watchdog arrives before the instruction has run.
                 (_, Stop::Signal(libc::SIGSTOP)) => {}
-                (_, Stop::Signal(libc::SIGTRAP)) if is_step(tid) => left -= 1,
-                (tid, stop) => return Ok(Led::Stopped(tid, stop)),
+                (_, Stop::Signal(libc::SIGTRAP)) if is_step(tid) => remaining -= 1,
+                (tid, stop) => return Ok(StepOutcome::Stopped(tid, stop)),
             }
         }
-        Ok(Led::On)
+        Ok(StepOutcome::Continue)
     }
 
     /// Whether anything but the thread itself can change what it sees: another thread of its node, or a timer's signal.
-    fn others_matter(&self, id: ThreadId) -> bool {
+    fn can_be_unblocked(&self, id: ThreadId) -> bool {
         let thread = &self.tasks.threads[&id];
-        let acts = |wait: &Option<Wait>| !matches!(wait, Some(Wait::Child | Wait::Borrower(_)));
-        let others = self.tasks.node_threads(thread.node).any(|(other, thread)| other != id && acts(&thread.wait));
-        others || !self.tasks.processes[&thread.process].timers.is_empty()
+        let may_run = |wait: &Option<Wait>| !matches!(wait, Some(Wait::Child | Wait::VforkChild(_)));
+        let has_other_threads =
+            self.tasks.node_threads(thread.node).any(|(other, thread)| other != id && may_run(&thread.wait));
+        has_other_threads || !self.tasks.processes[&thread.process].timers.is_empty()
     }
 }
 
 /// Returns whether another thread has changed the memory that could end this thread's loop.
 pub(crate) fn has_new_input(thread: &Thread) -> bool {
     let memory = Memory(thread.tid);
-    thread.spin_inputs.iter().any(|(address, bytes)| memory.bytes(*address, bytes.len()).as_ref() != Ok(bytes))
+    thread.spin_inputs.iter().any(|(address, bytes)| memory.read_bytes(*address, bytes.len()).as_ref() != Ok(bytes))
 }
 
 /// Whether a thread is where it was, but for flags that its next instruction does not look at: adding to a counter sets them.
-fn is_alike(memory: Memory, now: &Registers, before: &Registers) -> bool {
-    Registers { eflags: before.eflags, ..*now } == *before
-        && (now.eflags == before.eflags || memory.read::<8>(now.rip).is_ok_and(|code| !reads_flags(&code)))
+fn registers_match(memory: Memory, current: &Registers, earlier: &Registers) -> bool {
+    Registers { eflags: earlier.eflags, ..*current } == *earlier
+        && (current.eflags == earlier.eflags || memory.read::<8>(current.rip).is_ok_and(|code| !reads_flags(&code)))
 }
 
 /// A breakpoint sets a flag, which is none of the program's.
-fn registers(tid: Pid) -> Result<Registers, Error> {
-    let now = ptrace::getregs(tid).map_err(Error::system("reading registers"))?;
-    Ok(Registers { eflags: now.eflags & !RESUME, ..now })
+fn read_registers(tid: Pid) -> Result<Registers, Error> {
+    let current = ptrace::getregs(tid).map_err(Error::system("reading registers"))?;
+    Ok(Registers { eflags: current.eflags & !RESUME_FLAG, ..current })
 }
 
 /// Returns whether a `SIGTRAP` comes from single-stepping or a debug register, and not from an `int3` instruction or another thread.
@@ -301,6 +318,7 @@ fn is_step(tid: Pid) -> bool {
 
 /// Returns the x87 and SSE registers.
 fn vector_registers(tid: Pid) -> Result<([u32; 32], [u32; 64]), Error> {
-    let all = ptrace::getregset::<ptrace::regset::NT_PRFPREG>(tid).map_err(Error::system("reading registers"))?;
-    Ok((all.st_space, all.xmm_space))
+    let fp_registers =
+        ptrace::getregset::<ptrace::regset::NT_PRFPREG>(tid).map_err(Error::system("reading registers"))?;
+    Ok((fp_registers.st_space, fp_registers.xmm_space))
 }

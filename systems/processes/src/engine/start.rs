@@ -17,12 +17,12 @@ use seccompiler::{
 };
 
 use crate::engine::Engine;
-use crate::engine::direct::allowed;
+use crate::engine::direct::stub_filter_prefix;
 use crate::engine::memory::Memory;
-use crate::engine::processor::{self, CODE, PAGE, SYSCALL};
+use crate::engine::processor::{self, CLOCK_CODE_ADDRESS, CLOCK_PAGE_ADDRESS, SYSCALL};
 use crate::engine::routes::KERNEL;
-use crate::engine::sys::{self, Exit, Image, PAGE_FD, Stop, Surroundings, UNTRACED_EXIT, Until};
-use crate::engine::talk::Talk;
+use crate::engine::stdio::StdioPipes;
+use crate::engine::sys::{self, Exit, Image, PAGE_FD, ResumeMode, SpawnConfig, Stop, UNTRACED_EXIT};
 use crate::engine::tasks::{Process, ProcessId, Thread, ThreadId};
 use crate::error::Error;
 use crate::program::{NodeId, Program};
@@ -30,41 +30,52 @@ use crate::program::{NodeId, Program};
 impl Engine {
     /// Whether programs have the same addresses in every run here. Docker's default rules forbid it: then runs differ where a program
     /// shows an address, or numbers that come of one.
-    pub fn fixes_addresses() -> bool {
-        let Ok(before) = personality::get() else { return false };
-        let fixed = personality::set(before | Persona::ADDR_NO_RANDOMIZE).is_ok();
+    pub fn can_disable_aslr() -> bool {
+        let Ok(original_persona) = personality::get() else { return false };
+        let can_disable = personality::set(original_persona | Persona::ADDR_NO_RANDOMIZE).is_ok();
         // It was so before.
-        let _ = personality::set(before);
-        fixed
+        let _ = personality::set(original_persona);
+        can_disable
     }
 
     /// Starts a program on a node, in the node's folder. What it did before comes with the next [`Engine::run`].
     pub fn start(&mut self, node: NodeId, program: &Program) -> Result<(), Error> {
         let name = program.host_path().display().to_string();
-        let failed = |error: io::Error| Error::NotStarted { program: name.clone(), error };
-        let log = self.open_output(node).map_err(failed)?;
-        let at = &mut self.nodes[node.0];
-        at.files.mount_directories_of(program).map_err(failed)?;
-        let launch = at.plan_first_launch(&program.path).map_err(|error| failed(error.into()))?;
-        let landlock = at.files.landlock_ruleset();
-        at.random = crate::engine::random::stream(self.seed, node.0, at.lives);
-        at.lives += 1;
+        let start_error = |error: io::Error| Error::NotStarted { program: name.clone(), error };
+        let log = self.open_output(node).map_err(start_error)?;
+        let node_state = &mut self.nodes[node.0];
+        node_state.files.mount_directories_of(program).map_err(start_error)?;
+        let launch = node_state.plan_first_launch(&program.path).map_err(|error| start_error(error.into()))?;
+        let landlock = node_state.files.landlock_ruleset();
+        node_state.rng = crate::engine::random::node_rng(self.seed, node.0, node_state.start_count);
+        node_state.start_count += 1;
         let mut command = Command::new(&program.path);
-        command.current_dir(&at.folder).stderr(log.try_clone().map_err(failed)?);
-        at.talk = if program.talks {
-            let (input, output, talk) = talk().map_err(failed)?;
+        command.current_dir(&node_state.dir).stderr(log.try_clone().map_err(start_error)?);
+        node_state.talk = if program.has_piped_stdio {
+            let (input, output, pipes) = create_stdio_pipes().map_err(start_error)?;
             command.stdin(input).stdout(output);
-            Some(talk)
+            Some(pipes)
         } else {
             command.stdin(Stdio::null()).stdout(log);
             None
         };
-        let (page, line, file_size_bytes) =
-            (at.clock.page(), self.descriptor_channel.sender(), self.bounds.written_bytes);
-        let image = Image::new(program, launch).map_err(failed)?;
-        let filter = filter(&image).map_err(failed)?;
-        let folder = File::open(&self.nodes[node.0].folder).map_err(failed)?.into();
-        sys::trace(&mut command, Surroundings { folder, page, line, filter, file_size_bytes, landlock, image });
+        let (page, channel_sender, file_size_bytes) =
+            (node_state.clock.page_fd(), self.descriptor_channel.sender(), self.bounds.written_bytes);
+        let image = Image::new(program, launch).map_err(start_error)?;
+        let filter = build_seccomp_filter(&image).map_err(start_error)?;
+        let dir = File::open(&self.nodes[node.0].dir).map_err(start_error)?.into();
+        sys::configure_tracing(
+            &mut command,
+            SpawnConfig {
+                dir,
+                clock_page_fd: page,
+                channel_fd: channel_sender,
+                filter,
+                file_size_bytes,
+                landlock,
+                image,
+            },
+        );
         // It has closed its copies of our descriptors when it stops for the first time.
         let (pid, stop) = Engine::between_runs(|| {
             let pid = Pid::from_raw(command.spawn()?.id() as i32);
@@ -72,17 +83,17 @@ impl Engine {
         })
         .map_err(|error: io::Error| match error.raw_os_error() {
             Some(libc::EPERM | libc::ENOSYS) => Error::TracingForbidden(error),
-            _ => failed(error),
+            _ => start_error(error),
         })?;
-        if let (_, Stop::Ended(Exit::Code(error))) = stop.map_err(Error::system("waiting for a program"))? {
-            return Err(failed(io::Error::from_raw_os_error(error)));
+        if let (_, Stop::Exited(Exit::Code(error))) = stop.map_err(Error::system("waiting for a program"))? {
+            return Err(start_error(io::Error::from_raw_os_error(error)));
         }
         drop(command);
-        self.adopt(node, pid, program)
+        self.register_started_process(node, pid, program)
     }
 
     /// The program has been loaded and stands at its first instruction.
-    fn adopt(&mut self, node: NodeId, pid: Pid, program: &Program) -> Result<(), Error> {
+    fn register_started_process(&mut self, node: NodeId, pid: Pid, program: &Program) -> Result<(), Error> {
         let options = Options::PTRACE_O_EXITKILL
             | Options::PTRACE_O_TRACESECCOMP
             | Options::PTRACE_O_TRACESYSGOOD
@@ -94,39 +105,40 @@ impl Engine {
         let entry = ptrace::getregs(pid).map_err(Error::system("reading registers"))?;
         let id = self.tasks.allocate_id();
         let process = ProcessId(id.0);
-        let at = &mut self.nodes[node.0];
-        at.last_number += 2;
-        at.main = Some(process);
-        let (number, file) =
-            (at.last_number, program.path.file_name().unwrap_or_default().to_string_lossy().into_owned());
-        self.watchdog.watch(pid, node, &file);
-        self.tasks.processes.insert(process, Process::new(pid, number, node, self.time.now(), file));
-        self.tasks.insert_thread(id, Thread::new(pid, number, process, node, entry));
+        let node_state = &mut self.nodes[node.0];
+        node_state.last_tid += 2;
+        node_state.main = Some(process);
+        let (virtual_pid, file_name) =
+            (node_state.last_tid, program.path.file_name().unwrap_or_default().to_string_lossy().into_owned());
+        self.watchdog.watch(pid, node, &file_name);
+        self.tasks.processes.insert(process, Process::new(pid, virtual_pid, node, self.time.now(), file_name));
+        self.tasks.insert_thread(id, Thread::new(pid, virtual_pid, process, node, entry));
         self.run_queue.insert(id);
 
-        self.prepare(id)
+        self.prepare_loaded_program(id)
     }
 
     /// Gives a program that was just loaded its clock, and random numbers of the run's seed.
-    pub(crate) fn prepare(&mut self, id: ThreadId) -> Result<(), Error> {
+    pub(crate) fn prepare_loaded_program(&mut self, id: ThreadId) -> Result<(), Error> {
         let Thread { tid, node, .. } = self.tasks.threads[&id];
         let memory = Memory(tid);
-        let trouble = || Error::system("preparing a program");
-        for (address, access, offset) in
-            [(PAGE, libc::PROT_READ | libc::PROT_WRITE, 0), (CODE, libc::PROT_READ | libc::PROT_EXEC, 0x1000)]
-        {
+        let prepare_error = || Error::system("preparing a program");
+        for (address, prot, offset) in [
+            (CLOCK_PAGE_ADDRESS, libc::PROT_READ | libc::PROT_WRITE, 0),
+            (CLOCK_CODE_ADDRESS, libc::PROT_READ | libc::PROT_EXEC, 0x1000),
+        ] {
             let flags = libc::MAP_SHARED | libc::MAP_FIXED;
-            let arguments = [address, 0x1000, access as u64, flags as u64, PAGE_FD as u64, offset];
-            call_at_start(tid, libc::SYS_mmap as u64, arguments).map_err(trouble())?;
+            let arguments = [address, 0x1000, prot as u64, flags as u64, PAGE_FD as u64, offset];
+            inject_syscall_at_entry(tid, libc::SYS_mmap as u64, arguments).map_err(prepare_error())?;
         }
-        let stack = ptrace::getregs(tid).map_err(trouble())?.rsp;
-        for (kind, value) in auxiliary(memory, stack).map_err(trouble())? {
+        let stack = ptrace::getregs(tid).map_err(prepare_error())?.rsp;
+        for (kind, value) in read_auxv(memory, stack).map_err(prepare_error())? {
             match kind {
                 libc::AT_RANDOM => {
-                    let bytes = crate::engine::random::bytes(&mut self.nodes[node.0].random, 16);
-                    memory.write(value, &bytes).map_err(trouble())?;
+                    let bytes = crate::engine::random::bytes(&mut self.nodes[node.0].rng, 16);
+                    memory.write(value, &bytes).map_err(prepare_error())?;
                 }
-                libc::AT_SYSINFO_EHDR => self.vdso.redirect_clock_functions(tid, value).map_err(trouble())?,
+                libc::AT_SYSINFO_EHDR => self.vdso.redirect_clock_functions(tid, value).map_err(prepare_error())?,
                 _ => {}
             }
         }
@@ -135,69 +147,78 @@ impl Engine {
 }
 
 /// What the program's standard input and output are, and the engine's ends of them.
-fn talk() -> io::Result<(OwnedFd, OwnedFd, Talk)> {
-    let (input, ours) = io::pipe()?;
-    let (output, theirs) = io::pipe()?;
-    let (ours, output) = (File::from(OwnedFd::from(ours)), File::from(OwnedFd::from(output)));
-    for file in [&ours, &output] {
+fn create_stdio_pipes() -> io::Result<(OwnedFd, OwnedFd, StdioPipes)> {
+    let (stdin_reader, stdin_writer) = io::pipe()?;
+    let (output, stdout_writer) = io::pipe()?;
+    let (stdin_writer, output) = (File::from(OwnedFd::from(stdin_writer)), File::from(OwnedFd::from(output)));
+    for file in [&stdin_writer, &output] {
         fcntl(file, FcntlArg::F_SETFL(OFlag::O_NONBLOCK))?;
     }
     let output_inode = output.metadata()?.ino();
     let (unread, printed) = Default::default();
     Ok((
-        input.into(),
-        theirs.into(),
-        Talk { input: Some(ours), unread, input_ends: false, output, output_inode, printed },
+        stdin_reader.into(),
+        stdout_writer.into(),
+        StdioPipes {
+            input: Some(stdin_writer),
+            pending_input: unread,
+            close_input_when_drained: false,
+            output,
+            output_inode,
+            pending_output: printed,
+        },
     ))
 }
 
 /// Traces every call but those that the kernel does alone, and the one that loads the program or tells that it failed: nobody answers a trace
 /// before it. The kernel also knows a process's own limits, which Redis asks for with each sync, the flags of descriptors and what signals do,
 /// but for those of children, and takes part of the memory for programs, unless they change a file there.
-fn filter(image: &Image) -> io::Result<BpfProgram> {
-    let argument = |number, length, operator, value| {
-        SeccompCondition::new(number, length, operator, value)
-            .and_then(|argument| SeccompRule::new(vec![argument]))
+fn build_seccomp_filter(image: &Image) -> io::Result<BpfProgram> {
+    let arg_rule = |arg_index, length, operator, value| {
+        SeccompCondition::new(arg_index, length, operator, value)
+            .and_then(|arg_rule| SeccompRule::new(vec![arg_rule]))
             .map_err(io::Error::other)
     };
-    let is = |number, length, value| argument(number, length, SeccompCmpOp::Eq, value);
-    let has = |number, flag: i32, value: i32| {
-        argument(number, SeccompCmpArgLen::Dword, SeccompCmpOp::MaskedEq(flag as u64), value as u64)
+    let arg_equals = |arg_index, length, value| arg_rule(arg_index, length, SeccompCmpOp::Eq, value);
+    let arg_masked_equals = |arg_index, flag: i32, value: i32| {
+        arg_rule(arg_index, SeccompCmpArgLen::Dword, SeccompCmpOp::MaskedEq(flag as u64), value as u64)
     };
-    let maps = vec![
-        has(2, libc::PROT_WRITE, 0)?,
-        has(3, libc::MAP_SHARED, 0)?,
-        has(3, libc::MAP_ANONYMOUS, libc::MAP_ANONYMOUS)?,
-        is(4, SeccompCmpArgLen::Dword, PAGE_FD as u64)?,
+    let mmap_rules = vec![
+        arg_masked_equals(2, libc::PROT_WRITE, 0)?,
+        arg_masked_equals(3, libc::MAP_SHARED, 0)?,
+        arg_masked_equals(3, libc::MAP_ANONYMOUS, libc::MAP_ANONYMOUS)?,
+        arg_equals(4, SeccompCmpArgLen::Dword, PAGE_FD as u64)?,
     ];
-    let loads = (libc::SYS_execve, vec![is(0, SeccompCmpArgLen::Qword, image.path_address())?]);
-    let fails = argument(0, SeccompCmpArgLen::Qword, SeccompCmpOp::Ge, UNTRACED_EXIT)?;
-    let own_limits = (libc::SYS_prlimit64, vec![is(0, SeccompCmpArgLen::Dword, 0)?]);
-    let about_flags =
-        [libc::F_GETFD, libc::F_SETFD, libc::F_GETFL].map(|command| is(1, SeccompCmpArgLen::Dword, command as u64));
-    let flags = (libc::SYS_fcntl, about_flags.into_iter().collect::<io::Result<_>>()?);
-    let alone = KERNEL.into_iter().flatten().map(|call| (i64::from(call.id()), Vec::new()));
-    let children = argument(0, SeccompCmpArgLen::Dword, SeccompCmpOp::Ne, libc::SIGCHLD as u64)?;
-    let actions = (libc::SYS_rt_sigaction, vec![children]);
-    let exits = (libc::SYS_exit_group, vec![fails]);
-    let rules = alone.chain([loads, exits, own_limits, flags, actions, (libc::SYS_mmap, maps)]).collect();
+    let initial_execve = (libc::SYS_execve, vec![arg_equals(0, SeccompCmpArgLen::Qword, image.path_address())?]);
+    let is_load_failure = arg_rule(0, SeccompCmpArgLen::Qword, SeccompCmpOp::Ge, UNTRACED_EXIT)?;
+    let prlimit_self = (libc::SYS_prlimit64, vec![arg_equals(0, SeccompCmpArgLen::Dword, 0)?]);
+    let fcntl_rules = [libc::F_GETFD, libc::F_SETFD, libc::F_GETFL]
+        .map(|command| arg_equals(1, SeccompCmpArgLen::Dword, command as u64));
+    let fcntl_flags = (libc::SYS_fcntl, fcntl_rules.into_iter().collect::<io::Result<_>>()?);
+    let kernel_calls = KERNEL.into_iter().flatten().map(|call| (i64::from(call.id()), Vec::new()));
+    let is_not_sigchld = arg_rule(0, SeccompCmpArgLen::Dword, SeccompCmpOp::Ne, libc::SIGCHLD as u64)?;
+    let sigaction = (libc::SYS_rt_sigaction, vec![is_not_sigchld]);
+    let failure_exit = (libc::SYS_exit_group, vec![is_load_failure]);
+    let rules = kernel_calls
+        .chain([initial_execve, failure_exit, prlimit_self, fcntl_flags, sigaction, (libc::SYS_mmap, mmap_rules)])
+        .collect();
     let filter = SeccompFilter::new(rules, SeccompAction::Trace(0), SeccompAction::Allow, TargetArch::x86_64);
     let filter: BpfProgram = filter.and_then(TryInto::try_into).map_err(io::Error::other)?;
-    Ok([allowed(), filter].concat())
+    Ok([stub_filter_prefix(), filter].concat())
 }
 
 /// A system call of a thread that stands at the first instruction of its program.
-fn call_at_start(tid: Pid, number: u64, arguments: [u64; 6]) -> Result<u64, Errno> {
+fn inject_syscall_at_entry(tid: Pid, number: u64, arguments: [u64; 6]) -> Result<u64, Errno> {
     let start = ptrace::getregs(tid)?;
-    let before = Memory(tid).read::<2>(start.rip)?;
+    let original_code = Memory(tid).read::<2>(start.rip)?;
     poke(tid, start.rip, &SYSCALL)?;
-    ptrace::setregs(tid, processor::calling(&start, number, arguments))?;
-    sys::run(tid, Until::Step, 0)?;
+    ptrace::setregs(tid, processor::inject_syscall(&start, number, arguments))?;
+    sys::resume(tid, ResumeMode::Step, 0)?;
     while let (_, Stop::Signal(libc::SIGSTOP)) = sys::wait(Some(tid))? {
-        sys::run(tid, Until::Step, 0)?;
+        sys::resume(tid, ResumeMode::Step, 0)?;
     }
     let result = ptrace::getregs(tid)?.rax;
-    poke(tid, start.rip, &before)?;
+    poke(tid, start.rip, &original_code)?;
     ptrace::setregs(tid, start)?;
     let error = -(result as i64);
     if (1..4096).contains(&error) { Err(Errno::from_raw(error as i32)) } else { Ok(result) }
@@ -205,29 +226,29 @@ fn call_at_start(tid: Pid, number: u64, arguments: [u64; 6]) -> Result<u64, Errn
 
 /// Writes where the program itself may not.
 pub(crate) fn poke(tid: Pid, address: u64, bytes: &[u8]) -> Result<(), Errno> {
-    for (index, part) in bytes.chunks(8).enumerate() {
-        let place = address + index as u64 * 8;
-        let mut word = ptrace::read(tid, place as ptrace::AddressType)?.to_ne_bytes();
-        word[..part.len()].copy_from_slice(part);
-        ptrace::write(tid, place as ptrace::AddressType, i64::from_ne_bytes(word))?;
+    for (index, chunk) in bytes.chunks(8).enumerate() {
+        let word_address = address + index as u64 * 8;
+        let mut word = ptrace::read(tid, word_address as ptrace::AddressType)?.to_ne_bytes();
+        word[..chunk.len()].copy_from_slice(chunk);
+        ptrace::write(tid, word_address as ptrace::AddressType, i64::from_ne_bytes(word))?;
     }
     Ok(())
 }
 
 /// What the kernel tells a program that starts, above its arguments and its environment: kinds and values.
-fn auxiliary(memory: Memory, stack: u64) -> Result<Vec<(u64, u64)>, Errno> {
-    let mut place = stack + 8 * (memory.word(stack)? + 2);
-    while memory.word(place)? != 0 {
-        place += 8;
+fn read_auxv(memory: Memory, stack: u64) -> Result<Vec<(u64, u64)>, Errno> {
+    let mut address = stack + 8 * (memory.read_u64(stack)? + 2);
+    while memory.read_u64(address)? != 0 {
+        address += 8;
     }
-    place += 8;
+    address += 8;
     let mut entries = Vec::new();
     loop {
-        let (kind, value) = (memory.word(place)?, memory.word(place + 8)?);
+        let (kind, value) = (memory.read_u64(address)?, memory.read_u64(address + 8)?);
         if kind == libc::AT_NULL {
             return Ok(entries);
         }
         entries.push((kind, value));
-        place += 16;
+        address += 16;
     }
 }

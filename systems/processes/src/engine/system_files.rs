@@ -6,20 +6,20 @@
 use nix::libc;
 
 use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, Fault};
-use crate::engine::identity::USER;
+use crate::engine::calls::{Action, Call, CallError};
+use crate::engine::identity::VIRTUAL_UID;
 use crate::engine::stable_hash::hash_name;
-use crate::engine::time::ticks;
-use crate::program::FOLDER;
+use crate::engine::time::to_clock_ticks;
+use crate::program::NODE_DIR_PATH;
 
 /// What `uname` says: a kernel that has all that programs are offered here.
-const RELEASE: &str = "6.1.0";
-const VERSION: &str = "#1 SMP";
+const KERNEL_RELEASE: &str = "6.1.0";
+const KERNEL_VERSION: &str = "#1 SMP";
 
 /// Files that are the same on all machines of all clusters.
-const CONSTANT: [(&str, &str); 33] = [
+const STATIC_FILES: [(&str, &str); 33] = [
     ("/etc/resolv.conf", ""),
-    ("/proc/meminfo", MEMORY),
+    ("/proc/meminfo", MEMINFO),
     ("/proc/loadavg", "0.00 0.00 0.00 1/100 100\n"),
     ("/proc/cpuinfo", "processor\t: 0\nmodel name\t: virtual\ncpu MHz\t\t: 1000.000\n\n"),
     ("/proc/cgroups", "#subsys_name\thierarchy\tnum_cgroups\tenabled\n"),
@@ -53,55 +53,57 @@ const CONSTANT: [(&str, &str); 33] = [
     ("/sys/kernel/mm/transparent_hugepage/enabled", "always [madvise] never\n"),
 ];
 
-const MEMORY: &str = "MemTotal: 8388608 kB\nMemFree: 4194304 kB\nMemAvailable: 4194304 kB\nBuffers: 0 kB\nCached: 0 kB
+const MEMINFO: &str = "MemTotal: 8388608 kB\nMemFree: 4194304 kB\nMemAvailable: 4194304 kB\nBuffers: 0 kB\nCached: 0 kB
 SwapCached: 0 kB\nActive: 0 kB\nInactive: 0 kB\nSwapTotal: 0 kB\nSwapFree: 0 kB\nDirty: 0 kB\nWriteback: 0 kB\nShmem: 0 kB\nSlab: 0 kB
 SReclaimable: 0 kB\nSUnreclaim: 0 kB\nCommitLimit: 4194304 kB\nCommitted_AS: 0 kB\n";
 
 impl Engine {
     /// The content of a file that would tell of this machine, or of this run.
-    pub(crate) fn instead_of(&mut self, call: &Call, path: &str) -> Option<String> {
-        if let Some((_, content)) = CONSTANT.iter().find(|(name, _)| *name == path) {
+    pub(crate) fn simulated_file_contents(&mut self, call: &Call, path: &str) -> Option<String> {
+        if let Some((_, content)) = STATIC_FILES.iter().find(|(name, _)| *name == path) {
             return Some((*content).to_owned());
         }
         Some(match path {
             "/etc/hosts" => {
                 let names = self.nodes.iter().map(|node| format!("{} {}\n", node.machine.address, node.machine.name));
-                names.fold("127.0.0.1 localhost\n".to_owned(), |all, line| all + &line)
+                names.fold("127.0.0.1 localhost\n".to_owned(), |contents, line| contents + &line)
             }
             "/etc/hostname" | "/proc/sys/kernel/hostname" => format!("{}\n", self.node(call).machine.name),
             "/etc/machine-id" => format!("{0:016x}{0:016x}\n", hash_name(&self.node(call).machine.name)),
-            "/etc/passwd" => format!("root:x:0:0:root:/root:/bin/sh\nuser:x:{USER}:{USER}:user:{FOLDER}:/bin/sh\n"),
-            "/etc/group" => format!("root:x:0:\nuser:x:{USER}:\n"),
+            "/etc/passwd" => format!(
+                "root:x:0:0:root:/root:/bin/sh\nuser:x:{VIRTUAL_UID}:{VIRTUAL_UID}:user:{NODE_DIR_PATH}:/bin/sh\n"
+            ),
+            "/etc/group" => format!("root:x:0:\nuser:x:{VIRTUAL_UID}:\n"),
             "/proc/uptime" => {
-                let up = self.node(call).clock.read(libc::CLOCK_BOOTTIME).as_secs_f64();
-                format!("{up:.2} {up:.2}\n")
+                let uptime = self.node(call).clock.read(libc::CLOCK_BOOTTIME).as_secs_f64();
+                format!("{uptime:.2} {uptime:.2}\n")
             }
             "/proc/stat" => {
                 let clock = &self.node(call).clock;
-                let (date, up) = (clock.read(libc::CLOCK_REALTIME), clock.read(libc::CLOCK_BOOTTIME));
-                let (idle, booted) = (ticks(up), date.saturating_sub(up).as_secs());
-                let processes = self.node(call).last_number;
+                let (date, uptime) = (clock.read(libc::CLOCK_REALTIME), clock.read(libc::CLOCK_BOOTTIME));
+                let (idle, boot_time) = (to_clock_ticks(uptime), date.saturating_sub(uptime).as_secs());
+                let processes = self.node(call).last_tid;
                 format!(
-                    "cpu  0 0 0 {idle} 0 0 0 0 0 0\ncpu0 0 0 0 {idle} 0 0 0 0 0 0\nintr 0\nctxt 0\nbtime {booted}\n\
+                    "cpu  0 0 0 {idle} 0 0 0 0 0 0\ncpu0 0 0 0 {idle} 0 0 0 0 0 0\nintr 0\nctxt 0\nbtime {boot_time}\n\
                      processes {processes}\nprocs_running 1\nprocs_blocked 0\n"
                 )
             }
             "/proc/sys/kernel/random/boot_id" => format!("{}\n", self.node(call).clock.boot_id()),
-            "/proc/sys/kernel/random/uuid" => format!("{}\n", crate::engine::random::uuid(&mut self.node(call).random)),
-            _ => return self.process_file(call, path),
+            "/proc/sys/kernel/random/uuid" => format!("{}\n", crate::engine::random::uuid(&mut self.node(call).rng)),
+            _ => return self.emulate_process_file(call, path),
         })
     }
 
     /// `uname`: programs find their machine by the name that they get here.
-    pub(crate) fn handle_uname(&mut self, call: &Call) -> Result<Action, Fault> {
+    pub(crate) fn handle_uname(&mut self, call: &Call) -> Result<Action, CallError> {
         let name = self.node(call).machine.name.clone();
-        let mut shown_lines = Vec::new();
-        for text in ["Linux", &name, RELEASE, VERSION, "x86_64", "(none)"] {
+        let mut utsname = Vec::new();
+        for text in ["Linux", &name, KERNEL_RELEASE, KERNEL_VERSION, "x86_64", "(none)"] {
             let mut field = text.as_bytes()[..text.len().min(64)].to_vec();
             field.resize(65, 0);
-            shown_lines.extend(field);
+            utsname.extend(field);
         }
-        call.memory().write(call.args[0], &shown_lines)?;
-        Ok(Action::Answer(0))
+        call.memory().write(call.args[0], &utsname)?;
+        Ok(Action::Return(0))
     }
 }

@@ -6,63 +6,65 @@ use syscalls::Sysno as S;
 
 use crate::engine::Engine;
 use crate::engine::approval::Approval;
-use crate::engine::calls::{Action, Call, Fault};
+use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::descriptors::{Descriptor, Kind, read_fdinfo};
 use crate::engine::processor::{self, Registers};
-use crate::engine::sys::{FOLDER_FD, LINE_FD};
-use crate::engine::tasks::{After, Wait};
+use crate::engine::sys::{CHANNEL_FD, NODE_DIR_FD};
+use crate::engine::tasks::{ExitAction, Wait};
 
 impl Engine {
-    pub(crate) fn handle_descriptor(&mut self, call: &Call) -> Result<Action, Fault> {
-        let [first, second, ..] = call.args;
+    pub(crate) fn handle_descriptor(&mut self, call: &Call) -> Result<Action, CallError> {
+        let [fd, arg, ..] = call.args;
         match call.number {
             S::close => {
-                self.forget_descriptor(call, first as i32)?;
+                self.forget_descriptor(call, fd as i32)?;
                 Ok(Action::Kernel)
             }
             S::close_range => self.close_range(call),
             S::dup2 | S::dup3 => {
                 // A call that fails leaves its target open.
-                let is_event_file = self.process(call).event_files.contains_key(&call.int(1));
-                if call.int(0) != call.int(1) && !(is_event_file && self.descriptor(call, call.int(0)).is_err()) {
-                    self.forget_descriptor(call, second as i32)?;
+                let is_event_file = self.process(call).event_files.contains_key(&call.int_arg(1));
+                if call.int_arg(0) != call.int_arg(1)
+                    && !(is_event_file && self.descriptor(call, call.int_arg(0)).is_err())
+                {
+                    self.forget_descriptor(call, arg as i32)?;
                 }
                 Ok(Action::Kernel)
             }
             S::fcntl => self.handle_fcntl(call),
             S::flock => {
                 // Who waits for a lock tries again now and then.
-                if second as i32 & libc::LOCK_NB != 0 {
+                if arg as i32 & libc::LOCK_NB != 0 {
                     return Ok(Action::Kernel);
                 }
-                let nonblocking = second | libc::LOCK_NB as u64;
-                Ok(Action::Then(call.with(|args| args[1] = nonblocking), After::Lock))
+                let nonblocking = arg | libc::LOCK_NB as u64;
+                Ok(Action::KernelThen(call.with_args(|args| args[1] = nonblocking), ExitAction::Lock))
             }
             _ => self.handle_ioctl(call),
         }
     }
 
-    fn forget_descriptor(&mut self, call: &Call, number: i32) -> Result<(), Errno> {
-        if (FOLDER_FD..=LINE_FD).contains(&number) {
+    fn forget_descriptor(&mut self, call: &Call, fd: i32) -> Result<(), Errno> {
+        if (NODE_DIR_FD..=CHANNEL_FD).contains(&fd) {
             return Err(Errno::EBADF);
         }
-        self.process(call).descriptors.remove(&number);
-        self.release_event_files(call.process, |closed| closed == number);
-        self.thread(call.thread).approval = Some(Approval::Closes(number));
+        self.process(call).descriptors.remove(&fd);
+        self.release_event_files(call.process, |closed| closed == fd);
+        self.thread(call.thread).approval = Some(Approval::Closes(fd));
         Ok(())
     }
 
     /// Closes a range of descriptors, or marks them close-on-exec, except for the engine's own.
-    fn close_range(&mut self, call: &Call) -> Result<Action, Fault> {
+    fn close_range(&mut self, call: &Call) -> Result<Action, CallError> {
         let [first, last, flags] = [0, 1, 2].map(|argument| call.args[argument] as u32);
         if first > last || flags & !(libc::CLOSE_RANGE_UNSHARE | libc::CLOSE_RANGE_CLOEXEC) != 0 {
             return Err(Errno::EINVAL.into());
         }
-        let (below, above) = (last.min(FOLDER_FD as u32 - 1), first.max(LINE_FD as u32 + 1));
-        if above <= last {
-            let args = [above, last, flags, 0, 0, 0].map(u64::from);
-            if let error @ ..0 = self.call_first(call, S::close_range.id() as u64, args)? {
-                return Ok(Action::Answer(error));
+        let (lower_range_end, upper_range_start) = (last.min(NODE_DIR_FD as u32 - 1), first.max(CHANNEL_FD as u32 + 1));
+        if upper_range_start <= last {
+            let args = [upper_range_start, last, flags, 0, 0, 0].map(u64::from);
+            if let error @ ..0 = self.inject_syscall(call, S::close_range.id() as u64, args)? {
+                return Ok(Action::Return(error));
             }
         }
         if flags & libc::CLOSE_RANGE_CLOEXEC == 0 {
@@ -70,45 +72,52 @@ impl Engine {
             self.process(call).descriptors.retain(|&number, _| !is_closed(number));
             self.release_event_files(call.process, is_closed);
         }
-        if first > below {
-            return Ok(Action::Answer(0));
+        if first > lower_range_end {
+            return Ok(Action::Return(0));
         }
-        Ok(Action::Then(call.with(|args| args[1] = u64::from(below)), After::Restore))
+        Ok(Action::KernelThen(call.with_args(|args| args[1] = u64::from(lower_range_end)), ExitAction::Restore))
     }
 
     /// Handles a call that sets or clears `O_NONBLOCK`. The flag belongs to the open file, which other descriptors may share.
-    fn set_nonblocking(&mut self, call: &Call, on: bool) -> Result<Action, Fault> {
-        let Descriptor { kind, inode, event_id, nonblocking, .. } = self.descriptor(call, call.int(0))?;
-        if nonblocking == on || matches!(kind, Kind::File | Kind::Random | Kind::Output) {
+    fn set_nonblocking(&mut self, call: &Call, enable: bool) -> Result<Action, CallError> {
+        let Descriptor { kind, inode, event_id, nonblocking, .. } = self.descriptor(call, call.int_arg(0))?;
+        if nonblocking == enable || matches!(kind, Kind::File | Kind::Random | Kind::Output) {
             return Ok(Action::Kernel);
         }
         let mut related = Vec::new();
         for (&id, process) in self.tasks.processes.iter().filter(|(_, process)| process.node == call.node) {
-            let is_related = |known: &Descriptor| (known.kind, known.inode, known.event_id) == (kind, inode, event_id);
-            related.extend(process.descriptors.iter().filter(|(_, known)| is_related(known)).map(|(&fd, _)| (id, fd)));
+            let is_related = |descriptor: &Descriptor| {
+                (descriptor.kind, descriptor.inode, descriptor.event_id) == (kind, inode, event_id)
+            };
+            related.extend(
+                process.descriptors.iter().filter(|(_, descriptor)| is_related(descriptor)).map(|(&fd, _)| (id, fd)),
+            );
         }
         // A socket has one open file. Other inodes may have several, such as the two ends of a pipe, and then only the kernel knows which
         // descriptors the call affects.
-        let asks_kernel = kind != Kind::Socket && related.len() > 1;
-        let result = asks_kernel.then(|| self.call_first(call, call.number.id() as u64, call.args)).transpose()?;
+        let needs_kernel_query = kind != Kind::Socket && related.len() > 1;
+        let result =
+            needs_kernel_query.then(|| self.inject_syscall(call, call.number.id() as u64, call.args)).transpose()?;
         for (id, number) in related {
             let process = self.tasks.processes.get_mut(&id).expect("no process has run since it was listed");
             let tid = if id == call.process { call.tid } else { process.pid };
-            let flags = asks_kernel.then(|| read_fdinfo(tid, number).ok()).flatten().map(|found| found.flags);
-            let on = flags.map_or(on, |flags| flags & libc::O_NONBLOCK != 0);
-            if let Some(known) = process.descriptors.get_mut(&number).filter(|known| known.nonblocking != on) {
-                (known.nonblocking, known.direct) = (on, known.direct && on);
+            let flags = needs_kernel_query.then(|| read_fdinfo(tid, number).ok()).flatten().map(|fdinfo| fdinfo.flags);
+            let enable = flags.map_or(enable, |flags| flags & libc::O_NONBLOCK != 0);
+            if let Some(descriptor) =
+                process.descriptors.get_mut(&number).filter(|descriptor| descriptor.nonblocking != enable)
+            {
+                (descriptor.nonblocking, descriptor.allows_direct) = (enable, descriptor.allows_direct && enable);
             }
         }
-        Ok(result.map_or(Action::Kernel, Action::Answer))
+        Ok(result.map_or(Action::Kernel, Action::Return))
     }
 
-    fn handle_fcntl(&mut self, call: &Call) -> Result<Action, Fault> {
-        match call.int(1) {
-            libc::F_SETFL => self.set_nonblocking(call, call.int(2) & libc::O_NONBLOCK != 0),
+    fn handle_fcntl(&mut self, call: &Call) -> Result<Action, CallError> {
+        match call.int_arg(1) {
+            libc::F_SETFL => self.set_nonblocking(call, call.int_arg(2) & libc::O_NONBLOCK != 0),
             libc::F_SETLKW | F_OFD_SETLKW => {
-                let now = if call.int(1) == libc::F_SETLKW { libc::F_SETLK } else { F_OFD_SETLKW - 1 };
-                Ok(Action::Then(call.with(|args| args[1] = now as u64), After::Lock))
+                let nonblocking_cmd = if call.int_arg(1) == libc::F_SETLKW { libc::F_SETLK } else { F_OFD_SETLKW - 1 };
+                Ok(Action::KernelThen(call.with_args(|args| args[1] = nonblocking_cmd as u64), ExitAction::Lock))
             }
             libc::F_SETOWN | F_SETOWN_EX | libc::F_GETOWN | F_GETOWN_EX => self.handle_owner(call),
             _ => Ok(Action::Kernel),
@@ -116,23 +125,24 @@ impl Engine {
     }
 
     /// Who gets a signal when there is input. A group of processes is its caller alone.
-    fn handle_owner(&mut self, call: &Call) -> Result<Action, Fault> {
-        let (command, memory) = (call.int(1), call.memory());
+    fn handle_owner(&mut self, call: &Call) -> Result<Action, CallError> {
+        let (command, memory) = (call.int_arg(1), call.memory());
         if matches!(command, libc::F_GETOWN | F_GETOWN_EX) {
-            return Ok(Action::Then(call.entry, After::Follow(told_owner)));
+            return Ok(Action::KernelThen(call.entry, ExitAction::Callback(translate_owner_pid)));
         }
-        let number = if command == F_SETOWN_EX { memory.half(call.args[2] + 4)? as i32 } else { call.int(2) };
-        let owner = if number > 0 { self.tasks.find_process(call.node, number)? } else { call.process };
+        let virtual_pid =
+            if command == F_SETOWN_EX { memory.read_u32(call.args[2] + 4)? as i32 } else { call.int_arg(2) };
+        let owner = if virtual_pid > 0 { self.tasks.find_process(call.node, virtual_pid)? } else { call.process };
         self.signals.add_io_owner(owner);
         let pid = self.tasks.processes[&owner].pid.as_raw() as u64;
-        let named = call.with(|args| (args[1], args[2]) = (libc::F_SETOWN as u64, pid));
-        Ok(Action::Then(named, After::Restore))
+        let registers = call.with_args(|args| (args[1], args[2]) = (libc::F_SETOWN as u64, pid));
+        Ok(Action::KernelThen(registers, ExitAction::Restore))
     }
 
-    fn handle_ioctl(&mut self, call: &Call) -> Result<Action, Fault> {
+    fn handle_ioctl(&mut self, call: &Call) -> Result<Action, CallError> {
         let request = call.args[1] as u32;
         match u64::from(request) {
-            libc::FIONBIO => self.set_nonblocking(call, call.memory().half(call.args[2])? != 0),
+            libc::FIONBIO => self.set_nonblocking(call, call.memory().read_u32(call.args[2])? != 0),
             libc::FIOASYNC
             | libc::FIOCLEX
             | libc::FIONCLEX
@@ -145,61 +155,66 @@ impl Engine {
                 if let Some(action) = self.handle_terminal(call, request)? {
                     return Ok(action);
                 }
-                self.descriptor(call, call.int(0))?;
-                self.ask_interface(call)?.ok_or(Errno::ENOTTY.into())
+                self.descriptor(call, call.int_arg(0))?;
+                self.handle_interface_ioctl(call)?.ok_or(Errno::ENOTTY.into())
             }
         }
     }
 
     /// What the program sees at the end of a call that the engine follows.
-    pub(crate) fn follow(&mut self, call: &Call, after: After, result: i64) -> Result<Registers, Fault> {
+    pub(crate) fn finish_syscall(
+        &mut self,
+        call: &Call,
+        after: ExitAction,
+        result: i64,
+    ) -> Result<Registers, CallError> {
         let result = match after {
-            After::Clone { child, .. } => child.map_or(result, i64::from),
-            After::Signalled(process) => {
+            ExitAction::Clone { child, .. } => child.map_or(result, i64::from),
+            ExitAction::Signalled(process) => {
                 if result == 0 {
-                    self.signal_sent(process)?;
+                    self.after_signal_sent(process)?;
                 }
                 result
             }
-            After::Blocking { copy } => return self.wrote(call, &copy, result),
-            After::Accept { listener, room } => self.accepted(call, listener, room, result)?,
-            After::MadeUp { inode } => {
-                if let Ok(number @ 0..) = i32::try_from(result) {
-                    let known = Descriptor {
+            ExitAction::Blocking { copy } => return self.finish_write_step(call, &copy, result),
+            ExitAction::Accept { listener, addrlen: room } => self.finish_accept(call, listener, room, result)?,
+            ExitAction::OpenGenerated { inode } => {
+                if let Ok(fd @ 0..) = i32::try_from(result) {
+                    let descriptor = Descriptor {
                         kind: Kind::File,
                         inode,
                         nonblocking: true,
                         event_id: None,
                         copy: None,
-                        writes: 0,
-                        direct: true,
+                        write_count: 0,
+                        allows_direct: true,
                     };
-                    self.process(call).descriptors.insert(number, known);
+                    self.process(call).descriptors.insert(fd, descriptor);
                 }
                 result
             }
-            After::About { address } => self.after_stat(call, address, result)?,
-            After::Follow(follower) => follower(self, call, result)?,
-            After::Lock if result == -(Errno::EAGAIN as i64) || result == -(Errno::EACCES as i64) => {
-                let soon = self.next_try(call);
-                self.hold(call.thread, Wait::Retry, Some(soon));
-                return Ok(processor::again(&call.entry));
+            ExitAction::Stat { address } => self.after_stat(call, address, result)?,
+            ExitAction::Callback(follower) => follower(self, call, result)?,
+            ExitAction::Lock if result == -(Errno::EAGAIN as i64) || result == -(Errno::EACCES as i64) => {
+                let retry_at = self.next_lock_attempt(call);
+                self.block_thread(call.thread, Wait::Retry, Some(retry_at));
+                return Ok(processor::repeat_syscall(&call.entry));
             }
-            After::Restore | After::Lock => result,
+            ExitAction::Restore | ExitAction::Lock => result,
         };
-        Ok(processor::ended(&call.entry, result))
+        Ok(processor::finish_syscall(&call.entry, result))
     }
 }
 
 /// The program gets the number that it knows.
-fn told_owner(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, Fault> {
-    if call.int(1) == libc::F_GETOWN {
-        return Ok(i64::from(engine.number_of(call.node, result as i32)));
+fn translate_owner_pid(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, CallError> {
+    if call.int_arg(1) == libc::F_GETOWN {
+        return Ok(i64::from(engine.virtual_pid_for_host_pid(call.node, result as i32)));
     }
     if result == 0 {
-        let place = call.args[2] + 4;
-        let number = engine.number_of(call.node, call.memory().half(place)? as i32);
-        call.memory().write(place, &number.to_le_bytes())?;
+        let pid_address = call.args[2] + 4;
+        let virtual_pid = engine.virtual_pid_for_host_pid(call.node, call.memory().read_u32(pid_address)? as i32);
+        call.memory().write(pid_address, &virtual_pid.to_le_bytes())?;
     }
     Ok(result)
 }

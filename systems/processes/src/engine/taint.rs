@@ -45,13 +45,13 @@ impl Step {
             instruction.mnemonic(),
             Cpuid | Popfq | Pushfq | Rdpid | Rdrand | Rdseed | Rdtsc | Rdtscp | Syscall | Sysenter
         ) || instruction.is_string_instruction()
-            || !is_plain(&instruction)
+            || !uses_stateless_extensions(&instruction)
             || !info.used_registers().iter().all(is_general)
         {
             return None;
         }
         let locate = |&operand: &UsedMemory| {
-            let address = operand.virtual_address(0, |register, _, _| value(registers, register))?;
+            let address = operand.virtual_address(0, |register, _, _| register_value(registers, register))?;
             (operand.memory_size().size() > 0).then_some((operand, address))
         };
         let memory = info.used_memory().iter().map(locate).collect::<Option<_>>()?;
@@ -68,9 +68,9 @@ impl Step {
         self.operands(is_write)
     }
 
-    fn operands(&self, is_wanted: fn(OpAccess) -> bool) -> impl Iterator<Item = (u64, usize)> {
-        let wanted = self.memory.iter().filter(move |(operand, _)| is_wanted(operand.access()));
-        wanted.map(|(operand, address)| (*address, operand.memory_size().size()))
+    fn operands(&self, matches_access: fn(OpAccess) -> bool) -> impl Iterator<Item = (u64, usize)> {
+        let matching_operands = self.memory.iter().filter(move |(operand, _)| matches_access(operand.access()));
+        matching_operands.map(|(operand, address)| (*address, operand.memory_size().size()))
     }
 }
 
@@ -82,7 +82,7 @@ impl Taint {
     }
 
     pub(crate) fn add_changed_registers(&mut self, before: &Registers, after: &Registers) {
-        let has_changed = |register: &Register| value(before, *register) != value(after, *register);
+        let has_changed = |register: &Register| register_value(before, *register) != register_value(after, *register);
         self.registers.extend(Register::values().filter(has_changed));
         if before.eflags != after.eflags {
             self.flags = u32::MAX;
@@ -148,7 +148,7 @@ impl Taint {
 }
 
 /// Returns whether an instruction belongs to an extension that has no processor state of its own, which could not be restored.
-fn is_plain(instruction: &Instruction) -> bool {
+fn uses_stateless_extensions(instruction: &Instruction) -> bool {
     use iced_x86::CpuidFeature::{
         BMI1, BMI2, CET_IBT, CMOV, CMPXCHG16B, INTEL186, INTEL386, INTEL486, INTEL8086, LZCNT, MULTIBYTENOP, PAUSE,
         POPCNT, SSE2, X64,
@@ -180,7 +180,7 @@ fn is_write(access: OpAccess) -> bool {
 }
 
 /// Returns the value of a 64-bit general register, or the base address of a segment.
-fn value(registers: &Registers, register: Register) -> Option<u64> {
+fn register_value(registers: &Registers, register: Register) -> Option<u64> {
     let r = registers;
     let general =
         [r.rax, r.rcx, r.rdx, r.rbx, r.rsp, r.rbp, r.rsi, r.rdi, r.r8, r.r9, r.r10, r.r11, r.r12, r.r13, r.r14, r.r15];

@@ -47,10 +47,10 @@ impl TaskTable {
     }
 
     /// Gives a thread a new tid and number. A thread that calls `execve` inherits both from its thread group leader.
-    pub(crate) fn renumber_thread(&mut self, id: ThreadId, tid: Pid, number: i32) {
+    pub(crate) fn renumber_thread(&mut self, id: ThreadId, tid: Pid, virtual_tid: i32) {
         let thread = self.thread_mut(id);
         let old_tid = std::mem::replace(&mut thread.tid, tid);
-        thread.number = number;
+        thread.virtual_tid = virtual_tid;
         self.ids_by_tid.remove(&old_tid);
         self.ids_by_tid.insert(tid, id);
     }
@@ -83,13 +83,13 @@ impl TaskTable {
     }
 
     /// Returns the ID of the thread that has this tid on the host.
-    pub(crate) fn id_of(&self, tid: Pid) -> Option<ThreadId> {
+    pub(crate) fn id_by_tid(&self, tid: Pid) -> Option<ThreadId> {
         self.ids_by_tid.get(&tid).copied()
     }
 
     /// Returns the thread that has this tid on the host.
     pub(crate) fn thread_by_tid(&self, tid: Pid) -> Option<&Thread> {
-        self.threads.get(&self.id_of(tid)?)
+        self.threads.get(&self.id_by_tid(tid)?)
     }
 
     /// Returns the threads of a node in the order of their creation.
@@ -98,25 +98,28 @@ impl TaskTable {
     }
 
     /// Returns the process that has this number on a node, or `ESRCH`.
-    pub(crate) fn find_process(&self, node: NodeId, number: i32) -> Result<ProcessId, Errno> {
-        let found = self.processes.iter().find(|(_, process)| process.node == node && process.number == number);
-        found.map(|(&id, _)| id).ok_or(Errno::ESRCH)
+    pub(crate) fn find_process(&self, node: NodeId, virtual_pid: i32) -> Result<ProcessId, Errno> {
+        let entry =
+            self.processes.iter().find(|(_, process)| process.node == node && process.virtual_pid == virtual_pid);
+        entry.map(|(&id, _)| id).ok_or(Errno::ESRCH)
     }
 
     /// Returns the thread that has this number on a node, or `ESRCH`.
-    pub(crate) fn find_thread(&self, node: NodeId, number: i32) -> Result<ThreadId, Errno> {
-        let found = self.node_threads(node).find(|(_, thread)| thread.number == number);
-        found.map(|(id, _)| id).ok_or(Errno::ESRCH)
+    pub(crate) fn find_thread(&self, node: NodeId, virtual_tid: i32) -> Result<ThreadId, Errno> {
+        let entry = self.node_threads(node).find(|(_, thread)| thread.virtual_tid == virtual_tid);
+        entry.map(|(id, _)| id).ok_or(Errno::ESRCH)
     }
 
     /// Returns the tid of the thread that has this number on a node, or `ESRCH`.
-    pub(crate) fn host_tid(&self, node: NodeId, number: i32) -> Result<Pid, Errno> {
-        self.find_thread(node, number).map(|id| self.threads[&id].tid)
+    pub(crate) fn host_tid(&self, node: NodeId, virtual_tid: i32) -> Result<Pid, Errno> {
+        self.find_thread(node, virtual_tid).map(|id| self.threads[&id].tid)
     }
 
     /// Returns whether the process with this number has exited and its parent has not reaped it yet.
-    pub(crate) fn is_zombie(&self, node: NodeId, number: i32) -> bool {
-        self.processes.values().any(|process| process.node == node && process.ended_children.contains_key(&number))
+    pub(crate) fn is_zombie(&self, node: NodeId, virtual_pid: i32) -> bool {
+        self.processes
+            .values()
+            .any(|process| process.node == node && process.zombie_children.contains_key(&virtual_pid))
     }
 
     /// Returns whether the caller is its process's thread group leader and the process has other threads.
@@ -142,23 +145,25 @@ impl TaskTable {
 
     /// Returns the process whose address space `process` runs in: its parent after `vfork`, and otherwise itself.
     pub(crate) fn memory_owner(&self, process: ProcessId) -> ProcessId {
-        let parent =
-            self.threads.values().find(|thread| matches!(thread.wait, Some(Wait::Borrower(child)) if child == process));
+        let parent = self
+            .threads
+            .values()
+            .find(|thread| matches!(thread.wait, Some(Wait::VforkChild(child)) if child == process));
         parent.map_or(process, |thread| thread.process)
     }
 
     /// Adds to the CPU time of a thread and of its process. Either may have exited.
     pub(crate) fn charge_cpu_time(&mut self, process: ProcessId, id: ThreadId, time: Duration) {
         if let Some(process) = self.processes.get_mut(&process) {
-            process.used += time;
+            process.cpu_time += time;
         }
         if let Some(thread) = self.threads.get_mut(&id) {
-            thread.used += time;
+            thread.cpu_time += time;
         }
     }
 }
 
 /// Returns whether the thread's most recent system call is `execve` or `execveat`.
 fn is_in_exec(thread: &Thread) -> bool {
-    [libc::SYS_execve, libc::SYS_execveat].contains(&(thread.entry.orig_rax as i64))
+    [libc::SYS_execve, libc::SYS_execveat].contains(&(thread.entry_registers.orig_rax as i64))
 }

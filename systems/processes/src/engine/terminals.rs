@@ -8,11 +8,11 @@ use std::io::IsTerminal;
 use nix::libc;
 
 use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, Fault};
+use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::descriptors::Kind;
 
 /// The requests that affect only the terminal itself, and never block on a pseudoterminal.
-const REQUESTS: [u64; 14] = [
+const PASSTHROUGH_REQUESTS: [u64; 14] = [
     libc::TCSETS,
     libc::TCSETSW,
     libc::TCSETSF,
@@ -31,19 +31,19 @@ const REQUESTS: [u64; 14] = [
 
 impl Engine {
     /// Handles an `ioctl` for a pseudoterminal. Returns `None` for other requests.
-    pub(crate) fn handle_terminal(&mut self, call: &Call, request: u64) -> Result<Option<Action>, Fault> {
-        let is_known = REQUESTS.contains(&request) || matches!(request, libc::TIOCSPTLCK | libc::TIOCSCTTY);
-        if !is_known || self.descriptor(call, call.int(0))?.kind != Kind::Other {
+    pub(crate) fn handle_terminal(&mut self, call: &Call, request: u64) -> Result<Option<Action>, CallError> {
+        let is_known = PASSTHROUGH_REQUESTS.contains(&request) || matches!(request, libc::TIOCSPTLCK | libc::TIOCSCTTY);
+        if !is_known || self.descriptor(call, call.int_arg(0))?.kind != Kind::Other {
             return Ok(None);
         }
-        if !self.copy(call, call.int(0))?.is_terminal() {
+        if !self.copy_descriptor(call, call.int_arg(0))?.is_terminal() {
             return Ok(None);
         }
         if request == libc::TIOCSCTTY {
-            self.lacks(call.node, "job control by a controlling terminal");
-            return Ok(Some(Action::Answer(0)));
+            self.report_unsupported_feature(call.node, "job control by a controlling terminal");
+            return Ok(Some(Action::Return(0)));
         }
-        self.lacks(call.node, "deterministic pseudoterminals (this run may not replay)");
+        self.report_unsupported_feature(call.node, "deterministic pseudoterminals (this run may not replay)");
         Ok(Some(Action::Kernel))
     }
 }

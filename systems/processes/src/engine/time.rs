@@ -7,91 +7,98 @@ use nix::libc;
 use syscalls::Sysno as S;
 
 use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, Fault};
-use crate::engine::clock::is_wall;
+use crate::engine::calls::{Action, Call, CallError};
+use crate::engine::clock::is_wall_clock;
 use crate::engine::tasks::Wait;
 
 /// Every timer fires this late, as real ones do: Ruby waits again, for ever, when it is woken exactly at its deadline.
-pub(crate) const LATE: Duration = Duration::from_micros(1);
+pub(crate) const TIMER_SLACK: Duration = Duration::from_micros(1);
 
 impl Engine {
-    pub(crate) fn handle_time(&mut self, call: &Call) -> Result<Action, Fault> {
+    pub(crate) fn handle_time(&mut self, call: &Call) -> Result<Action, CallError> {
         let memory = call.memory();
-        let [first, second, third, ..] = call.args;
+        let [arg0, arg1, arg2, ..] = call.args;
         match call.number {
             S::clock_gettime => {
-                let shown = self.read_clock(call, first as i32)?;
-                memory.write_timespec(second, shown)?;
+                let now = self.read_clock(call, arg0 as i32)?;
+                memory.write_timespec(arg1, now)?;
             }
             S::gettimeofday => {
-                let shown = self.node(call).clock.read(libc::CLOCK_REALTIME);
-                if first != 0 {
-                    memory.write_timeval(first, shown)?;
+                let now = self.node(call).clock.read(libc::CLOCK_REALTIME);
+                if arg0 != 0 {
+                    memory.write_timeval(arg0, now)?;
                 }
             }
             S::time => {
                 let seconds = self.node(call).clock.read(libc::CLOCK_REALTIME).as_secs();
-                if first != 0 {
-                    memory.write_words(first, &[seconds])?;
+                if arg0 != 0 {
+                    memory.write_words(arg0, &[seconds])?;
                 }
-                return Ok(Action::Answer(seconds as i64));
+                return Ok(Action::Return(seconds as i64));
             }
-            S::clock_getres if second != 0 => memory.write_timespec(second, Duration::from_nanos(1))?,
+            S::clock_getres if arg1 != 0 => memory.write_timespec(arg1, Duration::from_nanos(1))?,
             S::clock_getres => {}
             S::times => {
-                if first != 0 {
+                if arg0 != 0 {
                     // in user mode, in the kernel, and the same of children
-                    let own = self.node(call).clock.read(libc::CLOCK_PROCESS_CPUTIME_ID);
-                    let of_children = self.process(call).used_by_children;
-                    memory.write_words(first, &[ticks(own), 0, ticks(of_children), 0])?;
+                    let cpu_time = self.node(call).clock.read(libc::CLOCK_PROCESS_CPUTIME_ID);
+                    let children_cpu_time = self.process(call).children_cpu_time;
+                    memory.write_words(arg0, &[to_clock_ticks(cpu_time), 0, to_clock_ticks(children_cpu_time), 0])?;
                 }
-                let shown = self.node(call).clock.read(libc::CLOCK_MONOTONIC);
-                return Ok(Action::Answer(ticks(shown) as i64));
+                let now = self.node(call).clock.read(libc::CLOCK_MONOTONIC);
+                return Ok(Action::Return(to_clock_ticks(now) as i64));
             }
             S::getrusage => {
-                let used = match first as i32 {
-                    libc::RUSAGE_CHILDREN => self.process(call).used_by_children,
+                let usage_time = match arg0 as i32 {
+                    libc::RUSAGE_CHILDREN => self.process(call).children_cpu_time,
                     libc::RUSAGE_THREAD => self.node(call).clock.read(libc::CLOCK_THREAD_CPUTIME_ID),
                     _ => self.node(call).clock.read(libc::CLOCK_PROCESS_CPUTIME_ID),
                 };
-                memory.write_words(second, &usage(used))?;
+                memory.write_words(arg1, &encode_rusage(usage_time))?;
             }
-            S::nanosleep => return Ok(self.sleep(call, memory.timespec(first)?)),
+            S::nanosleep => return Ok(self.sleep(call, memory.read_timespec(arg0)?)),
             S::clock_nanosleep => {
-                let time = memory.timespec(third)?;
-                let absolute = second & libc::TIMER_ABSTIME as u64 != 0;
-                let time = if absolute { self.wait_until(call, first as i32, time) } else { time };
+                let time = memory.read_timespec(arg2)?;
+                let is_absolute = arg1 & libc::TIMER_ABSTIME as u64 != 0;
+                let time = if is_absolute { self.absolute_to_relative_timeout(call, arg0 as i32, time) } else { time };
                 return Ok(self.sleep(call, time));
             }
             // Only whoever runs the cluster sets its clocks.
             _ => return Err(Errno::EPERM.into()),
         }
-        Ok(Action::Answer(0))
+        Ok(Action::Return(0))
     }
 
     /// What a clock shows. That of another process or thread has a negative number: see `clock_getcpuclockid`.
-    fn read_clock(&mut self, call: &Call, clock: i32) -> Result<Duration, Errno> {
-        const OF_A_THREAD: i32 = 4;
-        let number = !(clock >> 3);
-        if clock >= 0 || number == 0 {
-            let own =
-                if clock & OF_A_THREAD == 0 { libc::CLOCK_PROCESS_CPUTIME_ID } else { libc::CLOCK_THREAD_CPUTIME_ID };
-            return Ok(self.node(call).clock.read(if clock < 0 { own } else { clock }));
+    fn read_clock(&mut self, call: &Call, clockid: i32) -> Result<Duration, Errno> {
+        const CPUCLOCK_PERTHREAD: i32 = 4;
+        let virtual_id = !(clockid >> 3);
+        if clockid >= 0 || virtual_id == 0 {
+            let caller_clock = if clockid & CPUCLOCK_PERTHREAD == 0 {
+                libc::CLOCK_PROCESS_CPUTIME_ID
+            } else {
+                libc::CLOCK_THREAD_CPUTIME_ID
+            };
+            return Ok(self.node(call).clock.read(if clockid < 0 { caller_clock } else { clockid }));
         }
-        let thread = self.tasks.node_threads(call.node).find(|(_, thread)| thread.number == number);
+        let thread = self.tasks.node_threads(call.node).find(|(_, thread)| thread.virtual_tid == virtual_id);
         let (id, thread) = thread.ok_or(Errno::EINVAL)?;
-        if id == call.thread || clock & OF_A_THREAD == 0 && thread.process == call.process {
-            return self.read_clock(call, !0 << 3 | clock & 7);
+        if id == call.thread || clockid & CPUCLOCK_PERTHREAD == 0 && thread.process == call.process {
+            return self.read_clock(call, !0 << 3 | clockid & 7);
         }
-        Ok(if clock & OF_A_THREAD == 0 { self.tasks.processes[&thread.process].used } else { thread.used })
+        Ok(if clockid & CPUCLOCK_PERTHREAD == 0 {
+            self.tasks.processes[&thread.process].cpu_time
+        } else {
+            thread.cpu_time
+        })
     }
 
     /// How long the caller waits until this clock shows `time`. If that tells the date, the wait ends when it is set to a later one.
-    pub(crate) fn wait_until(&mut self, call: &Call, clock: i32, time: Duration) -> Duration {
-        if is_wall(clock) {
-            self.thread(call.thread).wall = Some(time);
+    pub(crate) fn absolute_to_relative_timeout(&mut self, call: &Call, clock: i32, time: Duration) -> Duration {
+        if is_wall_clock(clock) {
+            self.thread(call.thread).wall_deadline = Some(time);
         }
-        self.node(call).clock.until(clock, time)
+        self.node(call).clock.time_until(clock, time)
     }
 
     fn sleep(&self, call: &Call, time: Duration) -> Action {
@@ -99,19 +106,19 @@ impl Engine {
     }
 
     /// When a time-out is over that begins now, by the clock that the program reads.
-    pub(crate) fn deadline(&self, call: &Call, time: Duration) -> Duration {
-        self.nodes[call.node.0].clock.since_start().saturating_add(time).saturating_add(LATE)
+    pub(crate) fn deadline(&self, call: &Call, timeout: Duration) -> Duration {
+        self.nodes[call.node.0].clock.since_start().saturating_add(timeout).saturating_add(TIMER_SLACK)
     }
 }
 
 /// The unit of `times` and of `/proc`: 10 ms.
-pub(crate) fn ticks(time: Duration) -> u64 {
+pub(crate) fn to_clock_ticks(time: Duration) -> u64 {
     time.as_millis() as u64 / 10
 }
 
 /// An `rusage` of this processor time. All else is that of no run.
-pub(crate) fn usage(used: Duration) -> [u64; 18] {
-    let mut words = [0; 18];
-    (words[0], words[1]) = (used.as_secs(), u64::from(used.subsec_micros()));
-    words
+pub(crate) fn encode_rusage(cpu_time: Duration) -> [u64; 18] {
+    let mut fields = [0; 18];
+    (fields[0], fields[1]) = (cpu_time.as_secs(), u64::from(cpu_time.subsec_micros()));
+    fields
 }

@@ -12,8 +12,8 @@ pub(crate) struct Timeline {
     now: Duration,
     /// The time on the running thread's node when the thread's turn began.
     // Can be later than `now`, because reading the clock advances a node's time.
-    pub(super) turn_began: Duration,
-    date: Duration,
+    pub(super) turn_start: Duration,
+    start_date: Duration,
     // Differs between runs, so it must never be visible to a program.
     host_start: Duration,
     // Every key is a multiple of 500 ms, up to 30 s.
@@ -25,8 +25,8 @@ impl Timeline {
     pub(crate) fn new() -> Timeline {
         Timeline {
             now: Duration::ZERO,
-            turn_began: Duration::ZERO,
-            date: WALL_START,
+            turn_start: Duration::ZERO,
+            start_date: WALL_START,
             host_start: SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default(),
             timeout_counts: BTreeMap::new(),
         }
@@ -46,12 +46,12 @@ impl Timeline {
 
     /// Returns the simulated date at the start of the run, as the time since the Unix epoch.
     pub(crate) fn date(&self) -> Duration {
-        self.date
+        self.start_date
     }
 
     /// Sets the simulated date at the start of the run.
     pub(crate) fn set_date(&mut self, since_epoch: Duration) {
-        self.date = since_epoch;
+        self.start_date = since_epoch;
     }
 
     /// Returns the host's date at the start of the run. Files with an older timestamp existed before the run.

@@ -11,21 +11,21 @@ use nix::sys::socket::{getsockopt, sockopt};
 use syscalls::Sysno as S;
 
 use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, Fault};
+use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::descriptors::{Descriptor, Kind};
-use crate::engine::files::news::{tells_of_files, told_of_files};
+use crate::engine::files::inotify::{is_inotify_fd, rewrite_inotify_cookies};
 use crate::engine::memory::Memory;
 use crate::engine::poll::is_ready;
-use crate::engine::tasks::{After, Wait, Watched};
+use crate::engine::tasks::{ExitAction, Wait, WatchedFd};
 
 /// A write to the standard output takes the time of so many reads of the clock, 20 µs: who prints in a loop sees time pass.
-const PRINT: u64 = 640;
+const STDOUT_WRITE_COST: u64 = 640;
 
 /// Reads only what is in memory.
 const RWF_NOWAIT: u64 = 8;
 
 impl Engine {
-    pub(crate) fn handle_transfer(&mut self, call: &Call) -> Result<Action, Fault> {
+    pub(crate) fn handle_transfer(&mut self, call: &Call) -> Result<Action, CallError> {
         if let Some(action) = self.resume_transfer(call)? {
             return Ok(action);
         }
@@ -36,59 +36,59 @@ impl Engine {
             S::read | S::readv | S::preadv2 => self.handle_read(call),
             S::write | S::writev | S::pwrite64 | S::pwritev | S::pwritev2 => self.handle_write(call),
             S::copy_file_range | S::sendfile | S::splice | S::tee => self.handle_copy(call),
-            _ => self.handle_memory_copy(call),
+            _ => self.handle_vmsplice(call),
         }?;
-        if matches!(action, Action::Kernel) && self.may_be_cut_short(call) {
+        if matches!(action, Action::Kernel) && self.is_long_interruptible_call(call) {
             self.thread(call.thread).in_long_call = true;
         }
         Ok(action)
     }
 
     /// Returns whether the kernel checks for signals in the middle of this call, and the call may take long enough to attract the watchdog.
-    fn may_be_cut_short(&mut self, call: &Call) -> bool {
-        const LONG_BYTES: u64 = 1 << 20;
+    fn is_long_interruptible_call(&mut self, call: &Call) -> bool {
+        const LARGE_TRANSFER_BYTES: u64 = 1 << 20;
         match call.number {
-            S::sendfile => call.args[3] >= LONG_BYTES,
-            S::copy_file_range | S::splice => call.args[4] >= LONG_BYTES,
+            S::sendfile => call.args[3] >= LARGE_TRANSFER_BYTES,
+            S::copy_file_range | S::splice => call.args[4] >= LARGE_TRANSFER_BYTES,
             // For example, a read of `/dev/zero`.
-            S::read if call.args[2] >= LONG_BYTES => {
-                self.descriptor(call, call.int(0)).is_ok_and(|descriptor| descriptor.kind == Kind::Other)
+            S::read if call.args[2] >= LARGE_TRANSFER_BYTES => {
+                self.descriptor(call, call.int_arg(0)).is_ok_and(|descriptor| descriptor.kind == Kind::Other)
             }
             _ => false,
         }
     }
 
-    fn handle_read(&mut self, call: &Call) -> Result<Action, Fault> {
-        let Descriptor { kind, nonblocking, .. } = self.descriptor(call, call.int(0))?;
+    fn handle_read(&mut self, call: &Call) -> Result<Action, CallError> {
+        let Descriptor { kind, nonblocking, .. } = self.descriptor(call, call.int_arg(0))?;
         if kind == Kind::Other
-            && let Some((process, home, file)) = self.find_event_file(call, call.int(0))
+            && let Some((process, owner_fd, file)) = self.find_event_file(call, call.int_arg(0))
         {
             if let Some(mask) = file.signals {
-                return self.read_signal(call, mask);
+                return self.read_signalfd(call, mask);
             }
-            if self.take_cancelled(process, home) {
+            if self.take_cancelled(process, owner_fd) {
                 return Err(Errno::ECANCELED.into());
             }
         }
         match kind {
             Kind::Random if call.number == S::read => {
                 let count = call.args[2].min(1 << 20) as usize;
-                let bytes = crate::engine::random::bytes(&mut self.node(call).random, count);
+                let bytes = crate::engine::random::bytes(&mut self.node(call).rng, count);
                 call.memory().write(call.args[1], &bytes)?;
-                Ok(Action::Answer(count as i64))
+                Ok(Action::Return(count as i64))
             }
-            Kind::Random => Err(self.not_repeatable(call, "readv of /dev/urandom")),
+            Kind::Random => Err(self.nondeterminism_error(call, "readv of /dev/urandom")),
             // Whether the real machine has a part of a file in memory is not to be seen.
             Kind::File if call.number == S::preadv2 => {
-                let registers = call.with(|args| args[5] &= !RWF_NOWAIT);
-                Ok(Action::Then(registers, After::Restore))
+                let registers = call.with_args(|args| args[5] &= !RWF_NOWAIT);
+                Ok(Action::KernelThen(registers, ExitAction::Restore))
             }
-            Kind::Other if call.number == S::read && tells_of_files(call, call.int(0)) => {
-                let wait = if nonblocking { Action::Kernel } else { self.wait_for_input(call)? };
-                Ok(if let Action::Kernel = wait {
-                    Action::Then(call.entry, After::Follow(told_of_files))
+            Kind::Other if call.number == S::read && is_inotify_fd(call, call.int_arg(0)) => {
+                let action = if nonblocking { Action::Kernel } else { self.wait_for_input(call)? };
+                Ok(if let Action::Kernel = action {
+                    Action::KernelThen(call.entry, ExitAction::Callback(rewrite_inotify_cookies))
                 } else {
-                    wait
+                    action
                 })
             }
             _ if nonblocking => Ok(Action::Kernel),
@@ -96,22 +96,22 @@ impl Engine {
         }
     }
 
-    pub(crate) fn wait_for_input(&mut self, call: &Call) -> Result<Action, Fault> {
-        let watched = vec![Watched { copy: self.copy(call, call.int(0))?, events: PollFlags::POLLIN }];
+    pub(crate) fn wait_for_input(&mut self, call: &Call) -> Result<Action, CallError> {
+        let watched = vec![WatchedFd { copy: self.copy_descriptor(call, call.int_arg(0))?, events: PollFlags::POLLIN }];
         if is_ready(&watched) {
             return Ok(self.approve_ready(call, watched));
         }
-        let descriptor = self.descriptor(call, call.int(0))?;
-        if fails_at_once(call, &descriptor, &watched[0]) {
+        let descriptor = self.descriptor(call, call.int_arg(0))?;
+        if returns_immediately(call, &descriptor, &watched[0]) {
             return Ok(Action::Kernel);
         }
-        Ok(Action::Wait(Wait::Ready(Rc::new(watched)), self.time_limit(call, false)))
+        Ok(Action::Wait(Wait::Ready(Rc::new(watched)), self.socket_deadline(call, false)))
     }
 
-    fn handle_write(&mut self, call: &Call) -> Result<Action, Fault> {
-        let Descriptor { kind, nonblocking, inode, .. } = self.descriptor(call, call.int(0))?;
+    fn handle_write(&mut self, call: &Call) -> Result<Action, CallError> {
+        let Descriptor { kind, nonblocking, inode, .. } = self.descriptor(call, call.int_arg(0))?;
         match kind {
-            Kind::Output => self.print(call),
+            Kind::Output => self.write_stdout(call),
             Kind::File => self.handle_file_write(call, inode),
             _ if nonblocking => Ok(Action::Kernel),
             _ => self.write_when_ready(call),
@@ -119,27 +119,31 @@ impl Engine {
     }
 
     /// Standard output is taken from the program's memory: a pipe that is full would hold the program in the kernel.
-    fn print(&mut self, call: &Call) -> Result<Action, Fault> {
+    fn write_stdout(&mut self, call: &Call) -> Result<Action, CallError> {
         let [_, address, count, ..] = call.args;
-        let parts =
-            if call.number == S::write { vec![(address, count)] } else { parts(call.memory(), address, count)? };
-        self.count_burst(call, parts.iter().fold(0, |sum, part| part.1.saturating_add(sum)))?;
+        let iovecs =
+            if call.number == S::write { vec![(address, count)] } else { read_iovecs(call.memory(), address, count)? };
+        self.count_burst(call, iovecs.iter().fold(0, |sum, iovec| iovec.1.saturating_add(sum)))?;
         let mut bytes = Vec::new();
-        for (start, length) in parts {
-            bytes.extend(call.memory().bytes(start, length as usize)?);
+        for (start, length) in iovecs {
+            bytes.extend(call.memory().read_bytes(start, length as usize)?);
         }
         let count = bytes.len();
         self.count_written(call, count as u64)?;
         let node = self.node(call);
-        node.clock.pass(PRINT);
-        node.talk.as_mut().expect("this descriptor exists only if standard I/O is connected").printed.extend(bytes);
-        Ok(Action::Answer(count as i64))
+        node.clock.charge_reads(STDOUT_WRITE_COST);
+        node.talk
+            .as_mut()
+            .expect("this descriptor exists only if standard I/O is connected")
+            .pending_output
+            .extend(bytes);
+        Ok(Action::Return(count as i64))
     }
 }
 
 /// Returns whether the kernel completes a call without blocking although its descriptor is not ready: the call is empty or invalid.
-pub(crate) fn fails_at_once(call: &Call, descriptor: &Descriptor, watched: &Watched) -> bool {
-    let reads = watched.events == PollFlags::POLLIN;
+pub(crate) fn returns_immediately(call: &Call, descriptor: &Descriptor, watched: &WatchedFd) -> bool {
+    let is_read = watched.events == PollFlags::POLLIN;
     let is_accept = matches!(call.number, S::accept | S::accept4);
     match (call.number, descriptor.kind) {
         (S::read, _) | (S::write, Kind::Pipe) | (S::readv | S::writev, Kind::Pipe | Kind::Socket)
@@ -149,24 +153,26 @@ pub(crate) fn fails_at_once(call: &Call, descriptor: &Descriptor, watched: &Watc
         }
         (S::pread64 | S::pwrite64 | S::pwritev, _) => true,
         // `accept` needs a listening socket, and all other calls need a connected socket.
-        (_, Kind::Socket) => getsockopt(&watched.copy, sockopt::AcceptConn).is_ok_and(|listens| listens != is_accept),
+        (_, Kind::Socket) => {
+            getsockopt(&watched.copy, sockopt::AcceptConn).is_ok_and(|is_listening| is_listening != is_accept)
+        }
         (S::read, Kind::Other) if descriptor.event_id.is_some() && call.args[2] < 8 => true,
         _ => {
-            let wrong_mode = if reads { libc::O_WRONLY } else { libc::O_RDONLY };
+            let wrong_mode = if is_read { libc::O_WRONLY } else { libc::O_RDONLY };
             fcntl(&watched.copy, FcntlArg::F_GETFL).is_ok_and(|flags| flags & libc::O_ACCMODE == wrong_mode)
         }
     }
 }
 
 /// Where the parts are that a call takes its bytes from, and their lengths.
-pub(crate) fn parts(memory: Memory, address: u64, count: u64) -> Result<Vec<(u64, u64)>, Errno> {
-    let bytes = memory.bytes(address, count.min(1024) as usize * 16)?;
+pub(crate) fn read_iovecs(memory: Memory, iov: u64, iovcnt: u64) -> Result<Vec<(u64, u64)>, Errno> {
+    let bytes = memory.read_bytes(iov, iovcnt.min(1024) as usize * 16)?;
     let word = |bytes: &[u8]| u64::from_le_bytes(bytes.try_into().expect("8 bytes"));
-    Ok(bytes.chunks_exact(16).map(|part| (word(&part[..8]), word(&part[8..]))).collect())
+    Ok(bytes.chunks_exact(16).map(|iovec| (word(&iovec[..8]), word(&iovec[8..]))).collect())
 }
 
-pub(crate) fn set_nonblocking(copy: &OwnedFd, nonblocking: bool) -> Result<(), Errno> {
-    let mut flags = OFlag::from_bits_retain(fcntl(copy, FcntlArg::F_GETFL)?);
+pub(crate) fn set_nonblocking(fd: &OwnedFd, nonblocking: bool) -> Result<(), Errno> {
+    let mut flags = OFlag::from_bits_retain(fcntl(fd, FcntlArg::F_GETFL)?);
     flags.set(OFlag::O_NONBLOCK, nonblocking);
-    fcntl(copy, FcntlArg::F_SETFL(flags)).map(drop)
+    fcntl(fd, FcntlArg::F_SETFL(flags)).map(drop)
 }

@@ -9,7 +9,7 @@ use object::elf::{FileHeader64, SHT_DYNSYM};
 use object::read::elf::{FileHeader, Sym};
 
 use crate::engine::memory::Memory;
-use crate::engine::processor::{self, CLOCK_FUNCTIONS, CODE};
+use crate::engine::processor::{self, CLOCK_CODE_ADDRESS, CLOCK_FUNCTIONS};
 use crate::engine::start::poke;
 
 type Header = FileHeader64<LittleEndian>;
@@ -26,11 +26,11 @@ impl Vdso {
     pub(crate) fn redirect_clock_functions(&mut self, tid: Pid, base: u64) -> Result<(), Errno> {
         let offsets = match &mut self.symbol_offsets {
             Some(offsets) => offsets,
-            unread => unread.insert(parse_symbols(&read_image(Memory(tid), base)?).map_err(|_| Errno::ENOEXEC)?),
+            cache => cache.insert(parse_symbols(&read_image(Memory(tid), base)?).map_err(|_| Errno::ENOEXEC)?),
         };
         for (name, replacement) in CLOCK_FUNCTIONS {
             if let Some(offset) = offsets.get(name) {
-                poke(tid, base + offset, &processor::jump(CODE + replacement))?;
+                poke(tid, base + offset, &processor::encode_jump(CLOCK_CODE_ADDRESS + replacement))?;
             }
         }
         Ok(())
@@ -39,10 +39,10 @@ impl Vdso {
 
 /// Copies the vDSO at address `base`. The vDSO is a complete ELF file that ends with its section headers: see vdso(7).
 fn read_image(memory: Memory, base: u64) -> Result<Vec<u8>, Errno> {
-    let bytes = memory.bytes(base, size_of::<Header>())?;
+    let bytes = memory.read_bytes(base, size_of::<Header>())?;
     let header = Header::parse(&*bytes).map_err(|_| Errno::ENOEXEC)?;
     let table_bytes = usize::from(header.e_shnum(LittleEndian)) * usize::from(header.e_shentsize(LittleEndian));
-    memory.bytes(base, header.e_shoff(LittleEndian) as usize + table_bytes)
+    memory.read_bytes(base, header.e_shoff(LittleEndian) as usize + table_bytes)
 }
 
 /// Returns the offset of each dynamic symbol from the start of the image.

@@ -18,160 +18,164 @@ use crate::engine::sys;
 use crate::program::{Bounds, NodeId};
 
 /// How often it looks.
-const LOOK: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// A thread is looked at when it has used the processor for so long without a stop, and then after each doubling.
-const FIRST_LOOK: Duration = Duration::from_millis(20);
+const FIRST_INSPECTION_DELAY: Duration = Duration::from_millis(20);
 
 /// The doubling ends at this interval of CPU time.
-const MAX_LOOK_INTERVAL: Duration = Duration::from_secs(1);
+const MAX_INSPECTION_INTERVAL: Duration = Duration::from_secs(1);
 
 /// A program may call the system for so many times longer without ever waiting.
-const STEP: u32 = 10;
+const NEVER_BLOCKS_FACTOR: u32 = 10;
 
 #[derive(Debug)]
 pub(crate) struct Watchdog {
-    state: Arc<State>,
+    state: Arc<SharedState>,
     /// Its end is the thread's.
-    end: Option<Sender<()>>,
+    shutdown: Option<Sender<()>>,
     thread: Option<JoinHandle<()>>,
 }
 
 /// What the engine tells the thread, and the other way round.
 #[derive(Debug)]
-struct State {
+struct SharedState {
     /// The engine's own thread.
-    engine: Pid,
+    engine_tid: Pid,
     /// How often a program has stopped.
-    stops: AtomicU64,
+    stop_count: AtomicU64,
     /// How often all programs waited.
-    steps: AtomicU64,
+    idle_count: AtomicU64,
     /// The process that runs, or 0.
-    running: AtomicI32,
+    running_pid: AtomicI32,
     /// Its thread, from when it is resumed until it has stopped.
-    thread: Mutex<Option<Running>>,
+    running_thread: Mutex<Option<RunningThread>>,
     /// Interrupts threads just after they have stopped by themselves, which otherwise happens only on a busy machine.
     #[cfg(test)]
-    disturbs: std::sync::atomic::AtomicBool,
-    processes: Mutex<BTreeMap<i32, Watched>>,
-    verdict: Mutex<Option<(Watched, String)>>,
+    injects_interrupts: std::sync::atomic::AtomicBool,
+    processes: Mutex<BTreeMap<i32, WatchedProcess>>,
+    violation: Mutex<Option<(WatchedProcess, String)>>,
 }
 
 /// A thread between being resumed and its next stop.
 #[derive(Debug)]
-struct Running {
+struct RunningThread {
     tid: Pid,
     interruptible: bool,
     /// How much CPU time the thread had used without a stop when the watchdog interrupted it.
     interrupted_after: Option<Duration>,
 }
 
-impl Running {
-    fn interrupt(&mut self, silent_for: Duration) {
+impl RunningThread {
+    fn interrupt(&mut self, time_since_stop: Duration) {
         if self.interruptible {
-            self.interrupted_after = Some(silent_for);
-            sys::stop(self.tid);
+            self.interrupted_after = Some(time_since_stop);
+            sys::stop_thread(self.tid);
         }
     }
 }
 
 /// A process that is watched.
 #[derive(Clone, Debug)]
-pub(crate) struct Watched {
+pub(crate) struct WatchedProcess {
     pub(crate) node: NodeId,
     pub(crate) program: String,
 }
 
 impl Watchdog {
     pub(crate) fn new(bounds: Bounds) -> Watchdog {
-        let state = Arc::new(State {
-            engine: gettid(),
-            stops: AtomicU64::default(),
-            steps: AtomicU64::default(),
-            running: AtomicI32::default(),
-            thread: Mutex::default(),
+        let state = Arc::new(SharedState {
+            engine_tid: gettid(),
+            stop_count: AtomicU64::default(),
+            idle_count: AtomicU64::default(),
+            running_pid: AtomicI32::default(),
+            running_thread: Mutex::default(),
             #[cfg(test)]
-            disturbs: false.into(),
+            injects_interrupts: false.into(),
             processes: Mutex::default(),
-            verdict: Mutex::default(),
+            violation: Mutex::default(),
         });
-        let (end, ended) = mpsc::channel();
-        let watched = state.clone();
+        let (shutdown, shutdown_receiver) = mpsc::channel();
+        let shared_state = state.clone();
         let thread = std::thread::spawn(move || {
-            let mut silence = Silence { stop: (0, Duration::ZERO), step: (0, Duration::ZERO), stretch: None };
-            let mut effort = Effort { looked: Instant::now(), used: BTreeMap::new() };
-            while ended.recv_timeout(LOOK) == Err(RecvTimeoutError::Timeout) {
-                watched.look(&bounds, &mut silence, &mut effort);
+            let mut progress = ProgressTracker {
+                since_stop: (0, Duration::ZERO),
+                since_idle: (0, Duration::ZERO),
+                current_burst: None,
+            };
+            let mut cpu_usage = CpuUsage { last_check: Instant::now(), cpu_ns: BTreeMap::new() };
+            while shutdown_receiver.recv_timeout(POLL_INTERVAL) == Err(RecvTimeoutError::Timeout) {
+                shared_state.check_limits(&bounds, &mut progress, &mut cpu_usage);
             }
         });
-        Watchdog { state, end: Some(end), thread: Some(thread) }
+        Watchdog { state, shutdown: Some(shutdown), thread: Some(thread) }
     }
 
     pub(crate) fn watch(&self, process: Pid, node: NodeId, program: &str) {
-        lock(&self.state.processes).insert(process.as_raw(), Watched { node, program: program.to_owned() });
+        lock(&self.state.processes).insert(process.as_raw(), WatchedProcess { node, program: program.to_owned() });
     }
 
-    pub(crate) fn forget(&self, process: Pid) {
+    pub(crate) fn unwatch(&self, process: Pid) {
         lock(&self.state.processes).remove(&process.as_raw());
     }
 
     /// The engine lets a thread of this process run.
-    pub(crate) fn runs(&self, process: Pid) {
-        self.state.running.store(process.as_raw(), Ordering::Relaxed);
+    pub(crate) fn set_running_process(&self, process: Pid) {
+        self.state.running_pid.store(process.as_raw(), Ordering::Relaxed);
     }
 
     /// Records that a thread is about to be resumed. Only an `interruptible` thread is interrupted for inspection.
-    pub(crate) fn goes_on(&self, tid: Pid, interruptible: bool) {
-        *lock(&self.state.thread) = Some(Running { tid, interruptible, interrupted_after: None });
+    pub(crate) fn record_resume(&self, tid: Pid, interruptible: bool) {
+        *lock(&self.state.running_thread) = Some(RunningThread { tid, interruptible, interrupted_after: None });
     }
 
     /// Records that the thread has stopped. If the watchdog has interrupted it, returns how much CPU time it had used without a stop.
-    pub(crate) fn stopped(&self, by_itself: bool) -> Option<Duration> {
-        let mut thread = lock(&self.state.thread);
+    pub(crate) fn record_stop(&self, is_own_stop: bool) -> Option<Duration> {
+        let mut thread = lock(&self.state.running_thread);
         #[cfg(test)]
-        if by_itself
-            && self.state.disturbs.load(Ordering::Relaxed)
-            && self.state.stops.load(Ordering::Relaxed).is_multiple_of(3)
+        if is_own_stop
+            && self.state.injects_interrupts.load(Ordering::Relaxed)
+            && self.state.stop_count.load(Ordering::Relaxed).is_multiple_of(3)
         {
-            thread.iter_mut().for_each(|thread| thread.interrupt(FIRST_LOOK));
+            thread.iter_mut().for_each(|thread| thread.interrupt(FIRST_INSPECTION_DELAY));
         }
-        self.state.stops.fetch_add(u64::from(by_itself), Ordering::Relaxed);
+        self.state.stop_count.fetch_add(u64::from(is_own_stop), Ordering::Relaxed);
         thread.take()?.interrupted_after
     }
 
     /// Interrupts threads at arbitrary moments until the watchdog is dropped. Runs must not change.
     #[cfg(test)]
-    pub(crate) fn disturb(&self) {
-        self.state.disturbs.store(true, Ordering::Relaxed);
+    pub(crate) fn inject_interrupts(&self) {
+        self.state.injects_interrupts.store(true, Ordering::Relaxed);
         let state = Arc::downgrade(&self.state);
         std::thread::spawn(move || {
             while let Some(state) = state.upgrade() {
-                lock(&state.thread).iter_mut().for_each(|thread| thread.interrupt(FIRST_LOOK));
+                lock(&state.running_thread).iter_mut().for_each(|thread| thread.interrupt(FIRST_INSPECTION_DELAY));
                 std::thread::sleep(Duration::from_micros(500));
             }
         });
     }
 
     /// Records that the engine has preempted the running thread, which starts a new period for [`Bounds::silence`].
-    pub(crate) fn preempted(&self) {
-        self.state.stops.fetch_add(1, Ordering::Relaxed);
+    pub(crate) fn record_preemption(&self) {
+        self.state.stop_count.fetch_add(1, Ordering::Relaxed);
     }
 
     /// All programs wait.
-    pub(crate) fn all_wait(&self) {
-        self.state.running.store(0, Ordering::Relaxed);
-        self.state.steps.fetch_add(1, Ordering::Relaxed);
+    pub(crate) fn record_idle(&self) {
+        self.state.running_pid.store(0, Ordering::Relaxed);
+        self.state.idle_count.fetch_add(1, Ordering::Relaxed);
     }
 
     /// Whom it killed, and why.
-    pub(crate) fn verdict(&self) -> Option<(Watched, String)> {
-        lock(&self.state.verdict).take()
+    pub(crate) fn take_violation(&self) -> Option<(WatchedProcess, String)> {
+        lock(&self.state.violation).take()
     }
 }
 
 impl Drop for Watchdog {
     fn drop(&mut self) {
-        drop(self.end.take());
+        drop(self.shutdown.take());
         if let Some(thread) = self.thread.take() {
             // It has no way to panic that matters now.
             let _ = thread.join();
@@ -180,81 +184,87 @@ impl Drop for Watchdog {
 }
 
 /// How often programs had stopped and all had waited when that last changed, and how long they have worked since.
-struct Silence {
-    stop: (u64, Duration),
-    step: (u64, Duration),
-    stretch: Option<Stretch>,
+struct ProgressTracker {
+    since_stop: (u64, Duration),
+    since_idle: (u64, Duration),
+    current_burst: Option<CpuBurst>,
 }
 
 /// A period in which one thread has run without stopping by itself.
-struct Stretch {
+struct CpuBurst {
     tid: Pid,
-    /// The value of [`State::stops`] throughout the period.
+    /// The value of [`SharedState::stop_count`] throughout the period.
     stops: u64,
     /// The thread's total CPU time when the watchdog first saw the period.
     start_ns: u64,
     /// The CPU time within the period after which the thread is interrupted next.
-    next_look: Duration,
+    next_inspection: Duration,
 }
 
 /// How much everybody had worked at the last look. On a busy machine that says more than real time: who gets no processor is not guilty.
-struct Effort {
-    looked: Instant,
+struct CpuUsage {
+    last_check: Instant,
     /// In nanoseconds, by the number of each process, and of the engine's thread.
-    used: BTreeMap<i32, u64>,
+    cpu_ns: BTreeMap<i32, u64>,
 }
 
-impl Effort {
+impl CpuUsage {
     /// How long the programs and the engine have worked since the last look. A program that is stuck in a system call does so, too.
-    fn since_last_look(&mut self, used: BTreeMap<i32, u64>, is_stuck: bool) -> Duration {
-        let real = std::mem::replace(&mut self.looked, Instant::now()).elapsed();
-        let before = std::mem::replace(&mut self.used, used);
-        let grown = |(who, now): (&i32, &u64)| now.saturating_sub(before.get(who).copied().unwrap_or(*now));
-        let worked = Duration::from_nanos(self.used.iter().map(grown).sum());
-        if is_stuck { real } else { worked }
+    fn since_last_check(&mut self, cpu_ns: BTreeMap<i32, u64>, is_stuck: bool) -> Duration {
+        let real_elapsed = std::mem::replace(&mut self.last_check, Instant::now()).elapsed();
+        let previous = std::mem::replace(&mut self.cpu_ns, cpu_ns);
+        let delta =
+            |(pid, current): (&i32, &u64)| current.saturating_sub(previous.get(pid).copied().unwrap_or(*current));
+        let cpu_elapsed = Duration::from_nanos(self.cpu_ns.iter().map(delta).sum());
+        if is_stuck { real_elapsed } else { cpu_elapsed }
     }
 }
 
-impl State {
+impl SharedState {
     /// Interrupts a thread that has run for long without a stop, so that the engine can inspect it. The lock keeps the engine from resuming
     /// any thread meanwhile, which may take long on a busy machine.
-    fn show_silent(&self, silence: &mut Silence) {
-        let mut running = lock(&self.thread);
+    fn interrupt_long_running_thread(&self, progress: &mut ProgressTracker) {
+        let mut running = lock(&self.running_thread);
         let Some(running) = running.as_mut() else { return };
-        let (tid, stops, used_ns) = (running.tid, self.stops.load(Ordering::Relaxed), used_nanoseconds(running.tid));
-        match &mut silence.stretch {
-            Some(stretch) if (stretch.tid, stretch.stops) == (tid, stops) => {
-                let silent_for = Duration::from_nanos(used_ns.saturating_sub(stretch.start_ns));
-                if silent_for >= stretch.next_look {
-                    stretch.next_look = (stretch.next_look * 2).min(silent_for + MAX_LOOK_INTERVAL);
-                    running.interrupt(silent_for);
+        let (tid, stops, used_ns) =
+            (running.tid, self.stop_count.load(Ordering::Relaxed), thread_cpu_time_nanos(running.tid));
+        match &mut progress.current_burst {
+            Some(burst) if (burst.tid, burst.stops) == (tid, stops) => {
+                let time_since_stop = Duration::from_nanos(used_ns.saturating_sub(burst.start_ns));
+                if time_since_stop >= burst.next_inspection {
+                    burst.next_inspection = (burst.next_inspection * 2).min(time_since_stop + MAX_INSPECTION_INTERVAL);
+                    running.interrupt(time_since_stop);
                 }
             }
-            other => *other = Some(Stretch { tid, stops, start_ns: used_ns, next_look: FIRST_LOOK }),
+            slot => *slot = Some(CpuBurst { tid, stops, start_ns: used_ns, next_inspection: FIRST_INSPECTION_DELAY }),
         }
     }
 
-    fn look(&self, bounds: &Bounds, silence: &mut Silence, effort: &mut Effort) {
-        let running = self.running.load(Ordering::Relaxed);
-        self.show_silent(silence);
-        let stopped = self.stops.load(Ordering::Relaxed) != silence.stop.0;
+    fn check_limits(&self, bounds: &Bounds, progress: &mut ProgressTracker, cpu_usage: &mut CpuUsage) {
+        let running = self.running_pid.load(Ordering::Relaxed);
+        self.interrupt_long_running_thread(progress);
+        let has_stopped = self.stop_count.load(Ordering::Relaxed) != progress.since_stop.0;
         let processes = lock(&self.processes).clone();
-        let mut used: BTreeMap<i32, u64> =
-            processes.keys().map(|&pid| (pid, sys::processor_nanoseconds(Pid::from_raw(pid)))).collect();
-        used.insert(self.engine.as_raw(), used_nanoseconds(self.engine));
-        let is_stuck = !stopped && lock(&self.thread).as_ref().is_some_and(|running| sleeps(running.tid));
-        let worked = effort.since_last_look(used, is_stuck);
-        for (counter, (seen, since)) in [(&self.stops, &mut silence.stop), (&self.steps, &mut silence.step)] {
+        let mut cpu_ns: BTreeMap<i32, u64> =
+            processes.keys().map(|&pid| (pid, sys::cpu_time_nanos(Pid::from_raw(pid)))).collect();
+        cpu_ns.insert(self.engine_tid.as_raw(), thread_cpu_time_nanos(self.engine_tid));
+        let is_stuck =
+            !has_stopped && lock(&self.running_thread).as_ref().is_some_and(|running| is_sleeping(running.tid));
+        let elapsed = cpu_usage.since_last_check(cpu_ns, is_stuck);
+        for (counter, (last_count, time_unchanged)) in
+            [(&self.stop_count, &mut progress.since_stop), (&self.idle_count, &mut progress.since_idle)]
+        {
             let count = counter.load(Ordering::Relaxed);
-            *since = if count != *seen || running == 0 { Duration::ZERO } else { *since + worked };
-            *seen = count;
+            *time_unchanged =
+                if count != *last_count || running == 0 { Duration::ZERO } else { *time_unchanged + elapsed };
+            *last_count = count;
         }
         if let Some(process) = processes.get(&running) {
-            let most = bounds.silence;
-            if silence.stop.1 > most {
-                self.end(&processes, process, format!("ran for {most:?} without a system call"));
-            } else if silence.step.1 > most * STEP {
-                self.end(&processes, process, format!("never waited for {:?}", most * STEP));
+            let limit = bounds.silence;
+            if progress.since_stop.1 > limit {
+                self.kill_node(&processes, process, format!("ran for {limit:?} without a system call"));
+            } else if progress.since_idle.1 > limit * NEVER_BLOCKS_FACTOR {
+                self.kill_node(&processes, process, format!("never waited for {:?}", limit * NEVER_BLOCKS_FACTOR));
             }
         }
         let mut resident: BTreeMap<NodeId, u64> = BTreeMap::new();
@@ -267,28 +277,32 @@ impl State {
                 .filter(|(_, process)| process.node == node)
                 .max_by_key(|(pid, _)| resident_bytes(**pid));
             if let Some((_, process)) = largest {
-                self.end(&processes, process, format!("took more than {} MiB of memory", bounds.memory_bytes >> 20));
+                self.kill_node(
+                    &processes,
+                    process,
+                    format!("took more than {} MiB of memory", bounds.memory_bytes >> 20),
+                );
             }
         }
     }
 
     /// Kills all processes of a node: whoever took too much may have passed it on.
-    fn end(&self, processes: &BTreeMap<i32, Watched>, guilty: &Watched, excess: String) {
-        lock(&self.verdict).get_or_insert((guilty.clone(), excess));
-        for (&pid, _) in processes.iter().filter(|(_, process)| process.node == guilty.node) {
-            sys::signal(Pid::from_raw(pid), SIGKILL);
+    fn kill_node(&self, processes: &BTreeMap<i32, WatchedProcess>, offender: &WatchedProcess, reason: String) {
+        lock(&self.violation).get_or_insert((offender.clone(), reason));
+        for (&pid, _) in processes.iter().filter(|(_, process)| process.node == offender.node) {
+            sys::kill(Pid::from_raw(pid), SIGKILL);
         }
     }
 }
 
 /// The processor time that a thread has used.
-fn used_nanoseconds(thread: Pid) -> u64 {
+fn thread_cpu_time_nanos(thread: Pid) -> u64 {
     let text = fs::read_to_string(format!("/proc/{thread}/schedstat")).unwrap_or_default();
-    text.split(' ').next().and_then(|used| used.parse().ok()).unwrap_or_default()
+    text.split(' ').next().and_then(|nanos| nanos.parse().ok()).unwrap_or_default()
 }
 
 /// Whether a thread waits in the kernel.
-fn sleeps(thread: Pid) -> bool {
+fn is_sleeping(thread: Pid) -> bool {
     let text = fs::read_to_string(format!("/proc/{thread}/stat")).unwrap_or_default();
     text.rsplit(") ").next().is_some_and(|rest| rest.starts_with(['S', 'D']))
 }

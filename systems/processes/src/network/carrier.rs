@@ -5,33 +5,33 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::time::Duration;
 
-use super::flow::{Flow, Segment, Sent, Side};
-use super::retransmission::{IDLE_LOOK, OPENS_WITHIN};
-use super::{Happening, Hosts, Links, Packet, PacketKind, Way};
+use super::flow::{Flow, InFlightSegment, Segment, Side};
+use super::retransmission::{CONNECT_TIMEOUT, IDLE_CHECK_INTERVAL};
+use super::{Hosts, Links, NetworkEvent, Packet, PacketKind, Way};
 use crate::{Error, Event, NodeId, Refusal};
 
 /// All that is on its way between the hosts of a cluster.
 #[derive(Debug, Default)]
 pub struct Carrier {
     pub(super) hosts: BTreeMap<Ipv4Addr, NodeId>,
-    clients: BTreeSet<Ipv4Addr>,
+    loopback_clients: BTreeSet<Ipv4Addr>,
     pub(super) flows: BTreeMap<Side, Flow>,
-    coming: BTreeMap<(Duration, u64), Step>,
-    posted: u64,
+    schedule: BTreeMap<(Duration, u64), ScheduledStep>,
+    last_sequence: u64,
     /// When connections are looked at next on which nothing may have come for long.
-    pub(super) next_look: Option<Duration>,
-    pub(super) seen: Vec<Happening>,
+    pub(super) next_idle_check: Option<Duration>,
+    pub(super) client_events: Vec<NetworkEvent>,
 }
 
 /// What happens at some time.
 #[derive(Debug)]
-pub(super) enum Step {
+pub(super) enum ScheduledStep {
     /// Something arrives that this side sent.
     Arrival(Side),
     /// This side sends again what was lost.
-    Again(Side),
+    Retransmit(Side),
     /// This side has tried long enough to open a connection.
-    GivesUp(Side),
+    ConnectTimeout(Side),
     Datagram {
         from: SocketAddrV4,
         to: SocketAddrV4,
@@ -45,10 +45,10 @@ pub(super) enum Step {
 }
 
 /// How often it looks at a way that holds packets.
-const HELD_LOOK: Duration = Duration::from_millis(1);
+const HELD_POLL_INTERVAL: Duration = Duration::from_millis(1);
 
 /// What TCP puts into a frame of Ethernet.
-const SEGMENT_BYTES: usize = 1448;
+const MAX_SEGMENT_BYTES: usize = 1448;
 
 impl Carrier {
     /// Adds a machine with its address.
@@ -57,21 +57,21 @@ impl Carrier {
     }
 
     /// What comes from this address also reaches programs that listen on their loopback alone, as it does from a client on their machine.
-    pub fn favour(&mut self, client: Ipv4Addr) {
-        self.clients.insert(client);
+    pub fn allow_loopback_access(&mut self, client: Ipv4Addr) {
+        self.loopback_clients.insert(client);
     }
 
     /// When something happens next.
     pub fn next(&self) -> Option<Duration> {
-        self.coming.first_key_value().map(|(&(time, _), _)| time).into_iter().chain(self.next_look).min()
+        self.schedule.first_key_value().map(|(&(time, _), _)| time).into_iter().chain(self.next_idle_check).min()
     }
 
     /// Machines that lost their power send nothing again. To be called before the programs run on.
-    pub fn settle(&mut self, hosts: &impl Hosts) {
-        let off: Vec<Ipv4Addr> =
+    pub fn drop_powered_off_flows(&mut self, hosts: &impl Hosts) {
+        let powered_off: Vec<Ipv4Addr> =
             self.hosts.iter().filter(|&(_, &node)| hosts.is_off(node)).map(|(&address, _)| address).collect();
-        if !off.is_empty() {
-            self.flows.retain(|_, flow| !off.contains(flow.own.ip()));
+        if !powered_off.is_empty() {
+            self.flows.retain(|_, flow| !powered_off.contains(flow.local.ip()));
         }
     }
 
@@ -85,7 +85,7 @@ impl Carrier {
             Event::Datagram { from, to, bytes, .. } => {
                 let packet = Packet { from, to, kind: PacketKind::Datagram, bytes: &bytes, is_repeated: false };
                 for latency in links.send(now, &packet) {
-                    self.post(now + latency, Step::Datagram { from, to, bytes: bytes.clone() });
+                    self.schedule_step(now + latency, ScheduledStep::Datagram { from, to, bytes: bytes.clone() });
                 }
             }
             event => return Some(event),
@@ -94,56 +94,65 @@ impl Carrier {
     }
 
     /// Brings what has arrived by now to the programs, and says what the caller's own clients got.
-    pub fn arrive(
+    pub fn deliver_due(
         &mut self,
         now: Duration,
         hosts: &mut impl Hosts,
         links: &mut impl Links,
-    ) -> Result<Vec<Happening>, Error> {
-        while let Some(entry) = self.coming.first_entry().filter(|entry| entry.key().0 <= now) {
+    ) -> Result<Vec<NetworkEvent>, Error> {
+        while let Some(entry) = self.schedule.first_entry().filter(|entry| entry.key().0 <= now) {
             match entry.remove() {
-                Step::Arrival(side) => self.arrivals(now, side, hosts, links)?,
-                Step::Again(side) => self.send_again(now, side, hosts, links)?,
-                Step::GivesUp(side) if self.flows.get(&side).is_some_and(|flow| !flow.stands) => {
-                    self.give_up(side, hosts)?;
+                ScheduledStep::Arrival(side) => self.deliver_due_segments(now, side, hosts, links)?,
+                ScheduledStep::Retransmit(side) => self.retransmit(now, side, hosts, links)?,
+                ScheduledStep::ConnectTimeout(side)
+                    if self.flows.get(&side).is_some_and(|flow| !flow.is_established) =>
+                {
+                    self.time_out_connection(side, hosts)?;
                 }
-                Step::GivesUp(_) => {}
-                Step::Datagram { from, to, bytes } => self.datagram(now, (from, to), &bytes, hosts, links),
-                Step::Refused { from, to } => {
+                ScheduledStep::ConnectTimeout(_) => {}
+                ScheduledStep::Datagram { from, to, bytes } => {
+                    self.deliver_datagram(now, (from, to), &bytes, hosts, links)
+                }
+                ScheduledStep::Refused { from, to } => {
                     if let Some(&node) = self.hosts.get(from.ip()) {
                         hosts.datagram_refused(node, from, to);
                     }
                 }
             }
         }
-        if self.next_look.is_some_and(|next| next <= now) {
-            self.look_at_idle(now, hosts, links)?;
+        if self.next_idle_check.is_some_and(|next| next <= now) {
+            self.check_keepalives(now, hosts, links)?;
         }
-        Ok(std::mem::take(&mut self.seen))
+        Ok(std::mem::take(&mut self.client_events))
     }
 
-    /// What is under way from one host to another arrives at `by` at the latest: the link on which it queued is wide again.
-    pub fn hasten(&mut self, from: Ipv4Addr, to: Ipv4Addr, by: Duration) {
-        let is_of_link = |own: &SocketAddrV4, other: &SocketAddrV4| (*own.ip(), *other.ip()) == (from, to);
+    /// What is under way from one host to another arrives at `deadline` at the latest: the link on which it queued is
+    /// wide again.
+    pub fn expedite(&mut self, from: Ipv4Addr, to: Ipv4Addr, deadline: Duration) {
+        let is_on_link = |local: &SocketAddrV4, remote: &SocketAddrV4| (*local.ip(), *remote.ip()) == (from, to);
         let mut steps = Vec::new();
-        for (&side, flow) in self.flows.iter_mut().filter(|(_, flow)| is_of_link(&flow.own, &flow.other)) {
-            let later = flow.under_way.iter_mut().filter_map(|sent| sent.arrives.as_mut().filter(|at| **at > by));
-            for arrives in later {
-                *arrives = by;
-                steps.push(Step::Arrival(side));
+        for (&side, flow) in self.flows.iter_mut().filter(|(_, flow)| is_on_link(&flow.local, &flow.remote)) {
+            let late_arrivals = flow
+                .in_flight
+                .iter_mut()
+                .filter_map(|in_flight| in_flight.arrives_at.as_mut().filter(|at| **at > deadline));
+            for arrival_time in late_arrivals {
+                *arrival_time = deadline;
+                steps.push(ScheduledStep::Arrival(side));
             }
         }
-        let is_datagram = |step: &Step| matches!(step, Step::Datagram { from, to, .. } if is_of_link(from, to));
-        let later = self.coming.extract_if((by, u64::MAX).., |_, step| is_datagram(step));
-        steps.extend(later.map(|(_, step)| step));
+        let is_datagram =
+            |step: &ScheduledStep| matches!(step, ScheduledStep::Datagram { from, to, .. } if is_on_link(from, to));
+        let late_arrivals = self.schedule.extract_if((deadline, u64::MAX).., |_, step| is_datagram(step));
+        steps.extend(late_arrivals.map(|(_, step)| step));
         for step in steps {
-            self.post(by, step);
+            self.schedule_step(deadline, step);
         }
     }
 
-    pub(super) fn post(&mut self, at: Duration, step: Step) {
-        self.posted += 1;
-        self.coming.insert((at, self.posted), step);
+    pub(super) fn schedule_step(&mut self, at: Duration, step: ScheduledStep) {
+        self.last_sequence += 1;
+        self.schedule.insert((at, self.last_sequence), step);
     }
 
     pub(super) fn open(
@@ -155,16 +164,16 @@ impl Carrier {
         links: &mut impl Links,
     ) {
         self.flows.insert(side, Flow::new(now, from, to, None));
-        self.next_look.get_or_insert(now + IDLE_LOOK);
-        self.post(now + OPENS_WITHIN, Step::GivesUp(side));
+        self.next_idle_check.get_or_insert(now + IDLE_CHECK_INTERVAL);
+        self.schedule_step(now + CONNECT_TIMEOUT, ScheduledStep::ConnectTimeout(side));
         self.send(now, side, Segment::Open, links);
     }
 
     fn send_bytes(&mut self, now: Duration, side: Side, bytes: Vec<u8>, links: &mut impl Links) {
-        if !self.flows.get(&side).is_some_and(|flow| links.is_narrow(*flow.own.ip(), *flow.other.ip())) {
+        if !self.flows.get(&side).is_some_and(|flow| links.is_narrow(*flow.local.ip(), *flow.remote.ip())) {
             return self.send(now, side, Segment::Bytes(bytes), links);
         }
-        for bytes in bytes.chunks(SEGMENT_BYTES) {
+        for bytes in bytes.chunks(MAX_SEGMENT_BYTES) {
             self.send(now, side, Segment::Bytes(bytes.to_vec()), links);
         }
     }
@@ -173,59 +182,59 @@ impl Carrier {
     pub(super) fn send(&mut self, now: Duration, side: Side, segment: Segment, links: &mut impl Links) {
         let Some(flow) = self.flows.get_mut(&side) else { return };
         // Once what was lost is under way again, no timer is left that would send what waits behind it.
-        let waits = flow.under_way.back().is_some_and(|last| last.arrives.is_none());
-        if flow.losses > 0 {
+        let is_queued = flow.in_flight.back().is_some_and(|last| last.arrives_at.is_none());
+        if flow.loss_count > 0 {
             links.queued(now, &Packet { is_repeated: false, ..flow.packet(&segment) });
         }
-        let arrives = if waits { None } else { flow.depart(now, &segment, links) };
-        flow.under_way.push_back(Sent { at: now, arrives, segment });
-        match arrives {
-            Some(arrives) => self.post(arrives, Step::Arrival(side)),
-            None if waits => {}
-            None => self.lose(now, side, None),
+        let arrival_time = if is_queued { None } else { flow.transmit(now, &segment, links) };
+        flow.in_flight.push_back(InFlightSegment { sent_at: now, arrives_at: arrival_time, segment });
+        match arrival_time {
+            Some(arrival_time) => self.schedule_step(arrival_time, ScheduledStep::Arrival(side)),
+            None if is_queued => {}
+            None => self.mark_lost(now, side, None),
         }
     }
 
     /// The first segments of a side arrive.
-    fn arrivals(
+    fn deliver_due_segments(
         &mut self,
         now: Duration,
         side: Side,
         hosts: &mut impl Hosts,
         links: &mut impl Links,
     ) -> Result<(), Error> {
-        while let Some(flow) = self.flows.get_mut(&side).filter(|flow| flow.has_arrival(now)) {
-            let limit = match side {
+        while let Some(flow) = self.flows.get_mut(&side).filter(|flow| flow.has_due_segment(now)) {
+            let user_timeout = match side {
                 Side::Program(end) => hosts.timeouts(end).unacknowledged,
                 _ => None,
             };
-            match links.way(now, *flow.own.ip(), *flow.other.ip()) {
+            match links.way(now, *flow.local.ip(), *flow.remote.ip()) {
                 Way::Open => {}
                 Way::Held => {
-                    self.post(now + HELD_LOOK, Step::Arrival(side));
+                    self.schedule_step(now + HELD_POLL_INTERVAL, ScheduledStep::Arrival(side));
                     return Ok(());
                 }
                 Way::Cut => {
-                    let limit = flow.under_way.front().and_then(|first| Some(first.at + limit?));
-                    self.lose(now, side, limit);
+                    let user_timeout = flow.in_flight.front().and_then(|first| Some(first.sent_at + user_timeout?));
+                    self.mark_lost(now, side, user_timeout);
                     return Ok(());
                 }
             }
-            let sent = flow.under_way.pop_front().expect("a segment is due");
-            let is_off = self.hosts.get(flow.other.ip()).is_some_and(|&node| hosts.is_off(node));
-            if is_off || !self.take(now, side, &sent.segment, hosts, links)? {
-                let limit = limit.map(|limit| sent.at + limit);
-                self.flows.entry(side).and_modify(|flow| flow.under_way.push_front(sent));
-                self.lose(now, side, limit);
+            let in_flight = flow.in_flight.pop_front().expect("a segment is due");
+            let is_off = self.hosts.get(flow.remote.ip()).is_some_and(|&node| hosts.is_off(node));
+            if is_off || !self.deliver_segment(now, side, &in_flight.segment, hosts, links)? {
+                let user_timeout = user_timeout.map(|user_timeout| in_flight.sent_at + user_timeout);
+                self.flows.entry(side).and_modify(|flow| flow.in_flight.push_front(in_flight));
+                self.mark_lost(now, side, user_timeout);
                 return Ok(());
             }
-            self.acknowledge(now, side, sent.at, links);
+            self.acknowledge(now, side, in_flight.sent_at, links);
         }
         Ok(())
     }
 
     /// Gives a segment to the peer of `side`. Says whether its machine answers.
-    fn take(
+    fn deliver_segment(
         &mut self,
         now: Duration,
         side: Side,
@@ -239,21 +248,21 @@ impl Carrier {
             links.arrived(now, &packet);
         }
         if let Segment::Open = segment {
-            return Ok(self.take_open(now, side, hosts, links));
+            return Ok(self.handle_syn(now, side, hosts, links));
         }
         let Some(peer) = flow.peer else { return Ok(true) };
-        let Some(known) = self.flows.get_mut(&peer) else {
+        let Some(peer_flow) = self.flows.get_mut(&peer) else {
             if !matches!(segment, Segment::Reset | Segment::Refuse(_)) {
-                self.answer(now, side, Segment::Reset, links);
+                self.respond_from_kernel(now, side, Segment::Reset, links);
             }
             return Ok(true);
         };
-        known.heard = now;
-        known.stands |= matches!(segment, Segment::Accept);
+        peer_flow.last_received_at = now;
+        peer_flow.is_established |= matches!(segment, Segment::Accept);
         match peer {
             Side::Program(end) => match segment {
                 Segment::Accept => hosts.connected(end)?,
-                Segment::Refuse(why) => hosts.refuse(end, *why),
+                Segment::Refuse(reason) => hosts.refuse(end, *reason),
                 Segment::Bytes(bytes) => {
                     if hosts.deliver(end, bytes) {
                         links.arrived(now, &packet);
@@ -267,65 +276,66 @@ impl Carrier {
                 Segment::Open => {}
             },
             Side::Client(client) => match segment {
-                Segment::Accept => self.seen.push(Happening::Connected(client)),
-                Segment::Refuse(why) => self.seen.push(Happening::Failed(client, *why)),
-                Segment::Bytes(bytes) => self.seen.push(Happening::Received(client, bytes.clone())),
-                Segment::Finish | Segment::Reset => self.seen.push(Happening::Closed(client)),
+                Segment::Accept => self.client_events.push(NetworkEvent::Connected(client)),
+                Segment::Refuse(reason) => self.client_events.push(NetworkEvent::Failed(client, *reason)),
+                Segment::Bytes(bytes) => self.client_events.push(NetworkEvent::Received(client, bytes.clone())),
+                Segment::Finish | Segment::Reset => self.client_events.push(NetworkEvent::Closed(client)),
                 Segment::Open => {}
             },
             Side::Machine(_) => {}
         }
-        self.end(side, peer, segment);
+        self.remove_if_closed(side, peer, segment);
         Ok(true)
     }
 
     /// Forgets a connection when this was the last that is sent on it.
-    fn end(&mut self, side: Side, peer: Side, last: &Segment) {
-        let ends = matches!(last, Segment::Refuse(_) | Segment::Reset);
+    fn remove_if_closed(&mut self, side: Side, peer: Side, last: &Segment) {
+        let is_abort = matches!(last, Segment::Refuse(_) | Segment::Reset);
         if let (Segment::Finish, Some(flow)) = (last, self.flows.get_mut(&side)) {
-            flow.is_over = true;
+            flow.is_finished = true;
         }
-        let is_over = |side| self.flows.get(&side).is_none_or(|flow| flow.is_over);
-        if ends || is_over(side) && is_over(peer) {
+        let is_over = |side| self.flows.get(&side).is_none_or(|flow| flow.is_finished);
+        if is_abort || is_over(side) && is_over(peer) {
             self.flows.remove(&side);
             self.flows.remove(&peer);
         }
     }
 
     /// Somebody opens a connection to a program. A machine without room for it says nothing.
-    fn take_open(&mut self, now: Duration, side: Side, hosts: &mut impl Hosts, links: &mut impl Links) -> bool {
-        let Flow { own, other, .. } = self.flows[&side];
-        let node = self.hosts.get(other.ip()).copied();
-        let mut dials = |from| node.ok_or(Refusal::Unreachable).and_then(|node| hosts.dial(node, other.port(), from));
-        let answer = match dials(own) {
-            Err(Refusal::Refused) if self.clients.contains(own.ip()) => {
-                dials(SocketAddrV4::new(Ipv4Addr::LOCALHOST, own.port()))
+    fn handle_syn(&mut self, now: Duration, side: Side, hosts: &mut impl Hosts, links: &mut impl Links) -> bool {
+        let Flow { local, remote, .. } = self.flows[&side];
+        let node = self.hosts.get(remote.ip()).copied();
+        let mut dial_from =
+            |from| node.ok_or(Refusal::Unreachable).and_then(|node| hosts.dial(node, remote.port(), from));
+        let result = match dial_from(local) {
+            Err(Refusal::Refused) if self.loopback_clients.contains(local.ip()) => {
+                dial_from(SocketAddrV4::new(Ipv4Addr::LOCALHOST, local.port()))
             }
-            answer => answer,
+            result => result,
         };
-        match answer {
+        match result {
             Ok(end) => {
-                let answers = Side::Program(end);
-                self.flows.insert(answers, Flow::new(now, other, own, Some(side)));
-                self.flows.entry(side).and_modify(|flow| flow.peer = Some(answers));
-                self.send(now, answers, Segment::Accept, links);
+                let server_side = Side::Program(end);
+                self.flows.insert(server_side, Flow::new(now, remote, local, Some(side)));
+                self.flows.entry(side).and_modify(|flow| flow.peer = Some(server_side));
+                self.send(now, server_side, Segment::Accept, links);
             }
             Err(Refusal::TimedOut) => return false,
-            Err(why) => self.answer(now, side, Segment::Refuse(why), links),
+            Err(reason) => self.respond_from_kernel(now, side, Segment::Refuse(reason), links),
         }
         true
     }
 
     /// A machine itself answers, since none of its sockets does.
-    fn answer(&mut self, now: Duration, side: Side, segment: Segment, links: &mut impl Links) {
-        let Flow { own, other, .. } = self.flows[&side];
-        self.posted += 1;
-        let answers = Side::Machine(self.posted);
-        self.flows.insert(answers, Flow::new(now, other, own, Some(side)));
-        self.send(now, answers, segment, links);
+    fn respond_from_kernel(&mut self, now: Duration, side: Side, segment: Segment, links: &mut impl Links) {
+        let Flow { local, remote, .. } = self.flows[&side];
+        self.last_sequence += 1;
+        let kernel_side = Side::Machine(self.last_sequence);
+        self.flows.insert(kernel_side, Flow::new(now, remote, local, Some(side)));
+        self.send(now, kernel_side, segment, links);
     }
 
-    fn datagram(
+    fn deliver_datagram(
         &mut self,
         now: Duration,
         (from, to): (SocketAddrV4, SocketAddrV4),
@@ -335,16 +345,21 @@ impl Carrier {
     ) {
         match links.way(now, *from.ip(), *to.ip()) {
             Way::Open => {}
-            Way::Held => return self.post(now + HELD_LOOK, Step::Datagram { from, to, bytes: bytes.to_vec() }),
+            Way::Held => {
+                return self.schedule_step(
+                    now + HELD_POLL_INTERVAL,
+                    ScheduledStep::Datagram { from, to, bytes: bytes.to_vec() },
+                );
+            }
             Way::Cut => return,
         }
         let Some(&node) = self.hosts.get(to.ip()) else { return };
         links.arrived(now, &Packet { from, to, kind: PacketKind::Datagram, bytes, is_repeated: false });
         if !hosts.deliver_datagram(node, from, to, bytes) {
             let kind = PacketKind::Segment { dialled: false };
-            let answer = Packet { from: to, to: from, kind, bytes: &[], is_repeated: false };
-            if let Some(&latency) = links.send(now, &answer).first() {
-                self.post(now + latency, Step::Refused { from, to });
+            let response = Packet { from: to, to: from, kind, bytes: &[], is_repeated: false };
+            if let Some(&latency) = links.send(now, &response).first() {
+                self.schedule_step(now + latency, ScheduledStep::Refused { from, to });
             }
         }
     }

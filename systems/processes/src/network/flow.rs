@@ -31,74 +31,74 @@ pub(super) enum Segment {
 /// What one side of a connection sends.
 #[derive(Debug)]
 pub(super) struct Flow {
-    pub(super) own: SocketAddrV4,
-    pub(super) other: SocketAddrV4,
+    pub(super) local: SocketAddrV4,
+    pub(super) remote: SocketAddrV4,
     /// It opened the connection.
-    dialled: bool,
+    is_initiator: bool,
     /// The connection stands.
-    pub(super) stands: bool,
+    pub(super) is_established: bool,
     /// Its last segment has arrived.
-    pub(super) is_over: bool,
+    pub(super) is_finished: bool,
     pub(super) peer: Option<Side>,
     /// What has not arrived, in order.
-    pub(super) under_way: VecDeque<Sent>,
+    pub(super) in_flight: VecDeque<InFlightSegment>,
     /// How often the first of them was lost. Those behind it wait.
-    pub(super) losses: u32,
+    pub(super) loss_count: u32,
     /// When the earliest was sent that arrived, and whose acknowledgement was lost.
-    pub(super) unacknowledged: Option<Duration>,
+    pub(super) unacknowledged_since: Option<Duration>,
     /// When the other side was last heard of.
-    pub(super) heard: Duration,
+    pub(super) last_received_at: Duration,
 }
 
 #[derive(Debug)]
-pub(super) struct Sent {
-    pub(super) at: Duration,
+pub(super) struct InFlightSegment {
+    pub(super) sent_at: Duration,
     /// `None` if it has to be sent again.
-    pub(super) arrives: Option<Duration>,
+    pub(super) arrives_at: Option<Duration>,
     pub(super) segment: Segment,
 }
 
 impl Flow {
     /// One that opens a connection, which has no peer yet, or one that answers.
-    pub(super) fn new(now: Duration, own: SocketAddrV4, other: SocketAddrV4, peer: Option<Side>) -> Flow {
-        let answers = peer.is_some();
+    pub(super) fn new(now: Duration, local: SocketAddrV4, remote: SocketAddrV4, peer: Option<Side>) -> Flow {
+        let is_responder = peer.is_some();
         Flow {
-            own,
-            other,
-            dialled: !answers,
-            stands: answers,
-            is_over: false,
+            local,
+            remote,
+            is_initiator: !is_responder,
+            is_established: is_responder,
+            is_finished: false,
             peer,
-            under_way: VecDeque::new(),
-            losses: 0,
-            unacknowledged: None,
-            heard: now,
+            in_flight: VecDeque::new(),
+            loss_count: 0,
+            unacknowledged_since: None,
+            last_received_at: now,
         }
     }
 
     pub(super) fn packet<'a>(&self, segment: &'a Segment) -> Packet<'a> {
         let (kind, bytes) = match segment {
             Segment::Open => (PacketKind::Open, &[][..]),
-            Segment::Bytes(bytes) => (PacketKind::Segment { dialled: self.dialled }, &bytes[..]),
-            _ => (PacketKind::Segment { dialled: self.dialled }, &[][..]),
+            Segment::Bytes(bytes) => (PacketKind::Segment { dialled: self.is_initiator }, &bytes[..]),
+            _ => (PacketKind::Segment { dialled: self.is_initiator }, &[][..]),
         };
-        Packet { from: self.own, to: self.other, kind, bytes, is_repeated: self.losses > 0 }
+        Packet { from: self.local, to: self.remote, kind, bytes, is_repeated: self.loss_count > 0 }
     }
 
     /// When a segment arrives that leaves now, after those before it; `None` if it is lost.
-    pub(super) fn depart(&self, now: Duration, segment: &Segment, links: &mut impl Links) -> Option<Duration> {
+    pub(super) fn transmit(&self, now: Duration, segment: &Segment, links: &mut impl Links) -> Option<Duration> {
         let latency = links.send(now, &self.packet(segment)).into_iter().min()?;
-        let last = self.under_way.back().and_then(|sent| sent.arrives);
+        let last = self.in_flight.back().and_then(|sent| sent.arrives_at);
         Some(last.map_or(now + latency, |last| last.max(now + latency)))
     }
 
     /// Whether something arrives by now.
-    pub(super) fn has_arrival(&self, now: Duration) -> bool {
-        self.under_way.front().and_then(|sent| sent.arrives).is_some_and(|at| at <= now)
+    pub(super) fn has_due_segment(&self, now: Duration) -> bool {
+        self.in_flight.front().and_then(|sent| sent.arrives_at).is_some_and(|at| at <= now)
     }
 
     /// Whether an acknowledgement comes back now.
-    pub(super) fn is_heard(&self, now: Duration, links: &impl Links) -> bool {
-        links.way(now, *self.other.ip(), *self.own.ip()) != Way::Cut
+    pub(super) fn can_receive_ack(&self, now: Duration, links: &impl Links) -> bool {
+        links.way(now, *self.remote.ip(), *self.local.ip()) != Way::Cut
     }
 }

@@ -71,6 +71,6 @@ macro_rules! hosts {
 hosts!(Engine, |_, _, _| {});
 hosts!(Cluster, |cluster, end, bytes| {
     if let Cluster::Real(cluster) = cluster {
-        cluster.passed_on(end, bytes);
+        cluster.acknowledge_sent(end, bytes);
     }
 });

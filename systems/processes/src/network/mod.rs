@@ -26,12 +26,12 @@ pub struct Network {
     pub engine: Engine,
     /// The mean time that a segment takes from host to host.
     pub latency: Duration,
-    random: u64,
+    rng_state: u64,
     hosts: Vec<(Ipv4Addr, NodeId)>,
-    cuts: Vec<Cut>,
+    partitions: Vec<Partition>,
     carrier: Carrier,
-    clients: u64,
-    seen: Vec<Happening>,
+    client_count: u64,
+    pending_events: Vec<NetworkEvent>,
 }
 
 /// A connection that the caller opened.
@@ -40,7 +40,7 @@ pub struct Client(u64);
 
 /// What the caller of [`Network::next`] learns.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Happening {
+pub enum NetworkEvent {
     /// A client's connection stands.
     Connected(Client),
     /// It did not come about.
@@ -56,10 +56,10 @@ pub enum Happening {
 }
 
 #[derive(Clone, Debug)]
-struct Cut {
+struct Partition {
     from: Duration,
     until: Duration,
-    apart: Vec<Ipv4Addr>,
+    isolated: Vec<Ipv4Addr>,
 }
 
 impl Network {
@@ -68,12 +68,12 @@ impl Network {
         Network {
             engine,
             latency: Duration::from_millis(1),
-            random: seed,
+            rng_state: seed,
             hosts: Vec::new(),
-            cuts: Vec::new(),
+            partitions: Vec::new(),
             carrier: Carrier::default(),
-            clients: 0,
-            seen: Vec::new(),
+            client_count: 0,
+            pending_events: Vec::new(),
         }
     }
 
@@ -87,16 +87,16 @@ impl Network {
     }
 
     /// Cuts these hosts off from all others for a time. They still reach one another.
-    pub fn cut(&mut self, apart: impl IntoIterator<Item = Ipv4Addr>, from: Duration, until: Duration) {
-        self.cuts.push(Cut { from, until, apart: apart.into_iter().collect() });
+    pub fn partition(&mut self, isolated: impl IntoIterator<Item = Ipv4Addr>, from: Duration, until: Duration) {
+        self.partitions.push(Partition { from, until, isolated: isolated.into_iter().collect() });
     }
 
     /// Opens a connection from the caller, who has this address.
-    pub fn dial(&mut self, own: Ipv4Addr, to: SocketAddrV4) -> Client {
-        self.clients += 1;
-        let client = Client(self.clients);
-        let from = SocketAddrV4::new(own, 10_000 + (self.clients % 50_000) as u16);
-        let (now, mut links) = (self.engine.now(), links(&self.cuts, self.latency, &mut self.random));
+    pub fn dial(&mut self, client_ip: Ipv4Addr, to: SocketAddrV4) -> Client {
+        self.client_count += 1;
+        let client = Client(self.client_count);
+        let from = SocketAddrV4::new(client_ip, 10_000 + (self.client_count % 50_000) as u16);
+        let (now, mut links) = (self.engine.now(), links(&self.partitions, self.latency, &mut self.rng_state));
         self.carrier.open(now, Side::Client(client), from, to, &mut links);
         client
     }
@@ -112,23 +112,23 @@ impl Network {
     }
 
     fn transmit(&mut self, client: Client, segment: Segment) {
-        let (now, mut links) = (self.engine.now(), links(&self.cuts, self.latency, &mut self.random));
+        let (now, mut links) = (self.engine.now(), links(&self.partitions, self.latency, &mut self.rng_state));
         self.carrier.send(now, Side::Client(client), segment, &mut links);
     }
 
     /// Runs the cluster until something happens that the caller should know, at `until` at the latest: then there is `None`.
-    pub fn next(&mut self, until: Duration) -> Result<Option<Happening>, Error> {
-        Engine::in_a_row(|| self.run_until(until))
+    pub fn next(&mut self, until: Duration) -> Result<Option<NetworkEvent>, Error> {
+        Engine::with_batched_runs(|| self.run_until(until))
     }
 
-    fn run_until(&mut self, until: Duration) -> Result<Option<Happening>, Error> {
+    fn run_until(&mut self, until: Duration) -> Result<Option<NetworkEvent>, Error> {
         loop {
-            self.carrier.settle(&self.engine);
+            self.carrier.drop_powered_off_flows(&self.engine);
             for event in self.engine.run()? {
                 self.route(event);
             }
-            if !self.seen.is_empty() {
-                return Ok(Some(self.seen.remove(0)));
+            if !self.pending_events.is_empty() {
+                return Ok(Some(self.pending_events.remove(0)));
             }
             let next = self.carrier.next().into_iter().chain(self.engine.next_timer()).min();
             let Some(next) = next.filter(|&next| next <= until) else {
@@ -136,8 +136,8 @@ impl Network {
                 return Ok(None);
             };
             self.engine.advance_to(next);
-            let mut links = links(&self.cuts, self.latency, &mut self.random);
-            self.seen.extend(self.carrier.arrive(next, &mut self.engine, &mut links)?);
+            let mut links = links(&self.partitions, self.latency, &mut self.rng_state);
+            self.pending_events.extend(self.carrier.deliver_due(next, &mut self.engine, &mut links)?);
         }
     }
 
@@ -146,45 +146,50 @@ impl Network {
             && !self.hosts.iter().any(|(address, _)| address == to.ip())
         {
             self.engine.refuse(end, Refusal::Unreachable);
-            return self.seen.push(Happening::Unreachable(node, to));
+            return self.pending_events.push(NetworkEvent::Unreachable(node, to));
         }
-        let (now, mut links) = (self.engine.now(), links(&self.cuts, self.latency, &mut self.random));
-        let other = self.carrier.route(now, event, &mut links);
-        self.seen.extend(other.map(Happening::Program));
+        let (now, mut links) = (self.engine.now(), links(&self.partitions, self.latency, &mut self.rng_state));
+        let unhandled = self.carrier.route(now, event, &mut links);
+        self.pending_events.extend(unhandled.map(NetworkEvent::Program));
     }
 }
 
 /// The links of a [`Network`].
-struct Cables<'a> {
-    cuts: &'a [Cut],
+struct NetworkLinks<'a> {
+    partitions: &'a [Partition],
     latency: Duration,
-    random: &'a mut u64,
+    rng_state: &'a mut u64,
 }
 
-fn links<'a>(cuts: &'a [Cut], latency: Duration, random: &'a mut u64) -> Cables<'a> {
-    Cables { cuts, latency, random }
+fn links<'a>(partitions: &'a [Partition], latency: Duration, rng_state: &'a mut u64) -> NetworkLinks<'a> {
+    NetworkLinks { partitions, latency, rng_state }
 }
 
-impl Links for Cables<'_> {
+impl Links for NetworkLinks<'_> {
     fn send(&mut self, now: Duration, packet: &Packet<'_>) -> Vec<Duration> {
         // an exponential distribution, above half of the mean
-        let uniform = f64::from((self.draw() >> 32) as u32) / 2_f64.powi(32);
+        let uniform = f64::from((self.next_u64() >> 32) as u32) / 2_f64.powi(32);
         let latency = self.latency.mul_f64(0.5 - 0.5 * (1.0 - uniform).ln());
-        let passes = self.way(now, *packet.from.ip(), *packet.to.ip()) == Way::Open;
-        if passes { vec![latency] } else { Vec::new() }
+        let is_open = self.way(now, *packet.from.ip(), *packet.to.ip()) == Way::Open;
+        if is_open { vec![latency] } else { Vec::new() }
     }
 
     fn way(&self, now: Duration, from: Ipv4Addr, to: Ipv4Addr) -> Way {
-        let mut cuts = self.cuts.iter().filter(|cut| (cut.from..cut.until).contains(&now));
-        if cuts.any(|cut| cut.apart.contains(&from) != cut.apart.contains(&to)) { Way::Cut } else { Way::Open }
+        let mut partitions =
+            self.partitions.iter().filter(|partition| (partition.from..partition.until).contains(&now));
+        if partitions.any(|partition| partition.isolated.contains(&from) != partition.isolated.contains(&to)) {
+            Way::Cut
+        } else {
+            Way::Open
+        }
     }
 }
 
-impl Cables<'_> {
+impl NetworkLinks<'_> {
     /// The next random number, by `SplitMix64`.
-    fn draw(&mut self) -> u64 {
-        *self.random = self.random.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mixed = (*self.random ^ *self.random >> 30).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+    fn next_u64(&mut self) -> u64 {
+        *self.rng_state = self.rng_state.wrapping_add(0x9e37_79b9_7f4a_7c15);
+        let mixed = (*self.rng_state ^ *self.rng_state >> 30).wrapping_mul(0xbf58_476d_1ce4_e5b9);
         let mixed = (mixed ^ mixed >> 27).wrapping_mul(0x94d0_49bb_1331_11eb);
         mixed ^ mixed >> 31
     }

@@ -3,36 +3,40 @@
 
 use std::time::Duration;
 
-use super::carrier::{Carrier, Step};
+use super::carrier::{Carrier, ScheduledStep};
 use super::flow::Side;
-use super::{Happening, Hosts, Links, Way};
+use super::{Hosts, Links, NetworkEvent, Way};
 use crate::{Error, Refusal};
 
 /// How long TCP waits before it sends again what opens a connection, and what comes later.
-const PATIENCE: [Duration; 2] = [Duration::from_secs(1), Duration::from_millis(200)];
+const INITIAL_RTO: [Duration; 2] = [Duration::from_secs(1), Duration::from_millis(200)];
 
 /// It never waits longer.
-const LONGEST_PATIENCE: Duration = Duration::from_mins(2);
+const MAX_RTO: Duration = Duration::from_mins(2);
 
 /// When it gives up to open a connection, and one that stands: `tcp_syn_retries` and `tcp_retries2` of tcp(7).
-pub(super) const OPENS_WITHIN: Duration = Duration::from_secs(127);
-const ANSWERS_WITHIN: Duration = Duration::from_millis(924_600);
+pub(super) const CONNECT_TIMEOUT: Duration = Duration::from_secs(127);
+const DEFAULT_ACK_TIMEOUT: Duration = Duration::from_millis(924_600);
 
 /// How often it looks at connections without traffic.
-pub(super) const IDLE_LOOK: Duration = Duration::from_secs(1);
+pub(super) const IDLE_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 impl Carrier {
-    /// What is under way is lost, and is sent again later: at `limit` at the latest, when the program wants to give up.
-    pub(super) fn lose(&mut self, now: Duration, side: Side, limit: Option<Duration>) {
+    /// What is under way is lost, and is sent again later: at `deadline` at the latest, when the program wants to give
+    /// up.
+    pub(super) fn mark_lost(&mut self, now: Duration, side: Side, deadline: Option<Duration>) {
         let Some(flow) = self.flows.get_mut(&side) else { return };
-        flow.under_way.iter_mut().for_each(|sent| sent.arrives = None);
-        let patience = PATIENCE[usize::from(flow.stands)] * 2_u32.pow(flow.losses.min(10));
-        flow.losses += 1;
-        let again = now + patience.min(LONGEST_PATIENCE);
-        self.post(limit.map_or(again, |limit| limit.clamp(now, again)), Step::Again(side));
+        flow.in_flight.iter_mut().for_each(|in_flight| in_flight.arrives_at = None);
+        let rto = INITIAL_RTO[usize::from(flow.is_established)] * 2_u32.pow(flow.loss_count.min(10));
+        flow.loss_count += 1;
+        let retransmit_at = now + rto.min(MAX_RTO);
+        self.schedule_step(
+            deadline.map_or(retransmit_at, |deadline| deadline.clamp(now, retransmit_at)),
+            ScheduledStep::Retransmit(side),
+        );
     }
 
-    pub(super) fn send_again(
+    pub(super) fn retransmit(
         &mut self,
         now: Duration,
         side: Side,
@@ -40,41 +44,41 @@ impl Carrier {
         links: &mut impl Links,
     ) -> Result<(), Error> {
         let Some(flow) = self.flows.get_mut(&side) else { return Ok(()) };
-        if flow.is_heard(now, links) {
-            flow.unacknowledged = None;
+        if flow.can_receive_ack(now, links) {
+            flow.unacknowledged_since = None;
         }
-        let first = flow.under_way.front().filter(|sent| sent.arrives.is_none());
-        let Some(since) = flow.unacknowledged.or(first.map(|sent| sent.at)) else { return Ok(()) };
-        let own_limit = match side {
+        let first = flow.in_flight.front().filter(|in_flight| in_flight.arrives_at.is_none());
+        let Some(since) = flow.unacknowledged_since.or(first.map(|in_flight| in_flight.sent_at)) else { return Ok(()) };
+        let user_timeout = match side {
             Side::Program(end) => hosts.timeouts(end).unacknowledged,
             _ => None,
         };
-        let limit = since + own_limit.unwrap_or(ANSWERS_WITHIN);
-        if now >= limit {
-            return self.give_up(side, hosts);
+        let deadline = since + user_timeout.unwrap_or(DEFAULT_ACK_TIMEOUT);
+        if now >= deadline {
+            return self.time_out_connection(side, hosts);
         }
         let Some(first) = first else {
-            self.post(limit.min(now + IDLE_LOOK), Step::Again(side));
+            self.schedule_step(deadline.min(now + IDLE_CHECK_INTERVAL), ScheduledStep::Retransmit(side));
             return Ok(());
         };
-        match flow.depart(now, &first.segment, links) {
-            None => self.lose(now, side, Some(limit)),
-            Some(arrives) => {
-                flow.under_way.iter_mut().for_each(|sent| sent.arrives = Some(arrives));
-                self.post(arrives, Step::Arrival(side));
+        match flow.transmit(now, &first.segment, links) {
+            None => self.mark_lost(now, side, Some(deadline)),
+            Some(arrival_time) => {
+                flow.in_flight.iter_mut().for_each(|in_flight| in_flight.arrives_at = Some(arrival_time));
+                self.schedule_step(arrival_time, ScheduledStep::Arrival(side));
             }
         }
         Ok(())
     }
 
     /// A connection that gets no answer is over for this side.
-    pub(super) fn give_up(&mut self, side: Side, hosts: &mut impl Hosts) -> Result<(), Error> {
-        let stands = self.flows.remove(&side).is_some_and(|flow| flow.stands);
+    pub(super) fn time_out_connection(&mut self, side: Side, hosts: &mut impl Hosts) -> Result<(), Error> {
+        let was_established = self.flows.remove(&side).is_some_and(|flow| flow.is_established);
         match side {
-            Side::Program(end) if stands => hosts.expire(end)?,
+            Side::Program(end) if was_established => hosts.expire(end)?,
             Side::Program(end) => hosts.refuse(end, Refusal::TimedOut),
-            Side::Client(client) if stands => self.seen.push(Happening::Closed(client)),
-            Side::Client(client) => self.seen.push(Happening::Failed(client, Refusal::TimedOut)),
+            Side::Client(client) if was_established => self.client_events.push(NetworkEvent::Closed(client)),
+            Side::Client(client) => self.client_events.push(NetworkEvent::Failed(client, Refusal::TimedOut)),
             Side::Machine(_) => {}
         }
         Ok(())
@@ -83,37 +87,39 @@ impl Carrier {
     /// The other machine has taken what this side sent then, and says so.
     pub(super) fn acknowledge(&mut self, now: Duration, side: Side, sent_at: Duration, links: &impl Links) {
         let Some(flow) = self.flows.get_mut(&side) else { return };
-        flow.losses = 0;
-        if flow.is_heard(now, links) {
-            flow.heard = now;
-        } else if flow.unacknowledged.is_none() {
-            flow.unacknowledged = Some(sent_at);
-            self.post(now + PATIENCE[1], Step::Again(side));
+        flow.loss_count = 0;
+        if flow.can_receive_ack(now, links) {
+            flow.last_received_at = now;
+        } else if flow.unacknowledged_since.is_none() {
+            flow.unacknowledged_since = Some(sent_at);
+            self.schedule_step(now + INITIAL_RTO[1], ScheduledStep::Retransmit(side));
         }
     }
 
     /// Ends connections on which nothing came for longer than their programs want: `SO_KEEPALIVE`.
-    pub(super) fn look_at_idle(
+    pub(super) fn check_keepalives(
         &mut self,
         now: Duration,
         hosts: &mut impl Hosts,
         links: &impl Links,
     ) -> Result<(), Error> {
-        let mut over = Vec::new();
-        for (&side, flow) in self.flows.iter_mut().filter(|(_, flow)| flow.stands) {
+        let mut timed_out = Vec::new();
+        for (&side, flow) in self.flows.iter_mut().filter(|(_, flow)| flow.is_established) {
             let Side::Program(end) = side else { continue };
-            let Some((idle, probes)) = hosts.timeouts(end).idle.filter(|(idle, _)| now >= flow.heard + *idle) else {
+            let Some((idle, probe_timeout)) =
+                hosts.timeouts(end).idle.filter(|(idle, _)| now >= flow.last_received_at + *idle)
+            else {
                 continue;
             };
-            let is_off = self.hosts.get(flow.other.ip()).is_some_and(|&node| hosts.is_off(node));
-            let passes = links.way(now, *flow.own.ip(), *flow.other.ip()) == Way::Open;
-            if !is_off && passes && flow.is_heard(now, links) {
-                flow.heard = now;
-            } else if now >= flow.heard + idle + probes {
-                over.push(side);
+            let is_off = self.hosts.get(flow.remote.ip()).is_some_and(|&node| hosts.is_off(node));
+            let is_link_open = links.way(now, *flow.local.ip(), *flow.remote.ip()) == Way::Open;
+            if !is_off && is_link_open && flow.can_receive_ack(now, links) {
+                flow.last_received_at = now;
+            } else if now >= flow.last_received_at + idle + probe_timeout {
+                timed_out.push(side);
             }
         }
-        self.next_look = (!self.flows.is_empty()).then_some(now + IDLE_LOOK);
-        over.into_iter().try_for_each(|side| self.give_up(side, hosts))
+        self.next_idle_check = (!self.flows.is_empty()).then_some(now + IDLE_CHECK_INTERVAL);
+        timed_out.into_iter().try_for_each(|side| self.time_out_connection(side, hosts))
     }
 }

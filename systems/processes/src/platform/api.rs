@@ -6,7 +6,7 @@ use std::net::SocketAddrV4;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use crate::{Bounds, DiskUse, End, Error, Event, Machine, NodeId, Platform, Program, Refusal, Timeouts, Trouble};
+use crate::{Bounds, DiskFault, DiskUse, End, Error, Event, Machine, NodeId, Platform, Program, Refusal, Timeouts};
 
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 type Backend = crate::engine::Engine;
@@ -63,15 +63,15 @@ macro_rules! forward {
 }
 
 impl Engine {
-    /// Creates an empty cluster that keeps its files under `folder`. The seed determines the run.
+    /// Creates an empty cluster that keeps its files under `dir`. The seed determines the run.
     ///
     /// Returns [`Error::WrongSystem`] unless [`Platform::supports_engine`] is true.
-    pub fn new(seed: u64, folder: &Path, bounds: Bounds) -> Result<Engine, Error> {
+    pub fn new(seed: u64, dir: &Path, bounds: Bounds) -> Result<Engine, Error> {
         if !Platform::current().supports_engine() {
             return Err(Error::WrongSystem);
         }
-        let backend: Result<Backend, Error> = by_platform!(Backend::new(seed, folder, bounds), {
-            let _ = (seed, folder, bounds);
+        let backend: Result<Backend, Error> = by_platform!(Backend::new(seed, dir, bounds), {
+            let _ = (seed, dir, bounds);
             Err(Error::WrongSystem)
         });
         backend.map(|backend| Engine { backend, not_send: PhantomData })
@@ -79,8 +79,8 @@ impl Engine {
 
     /// Returns whether address space randomization can be turned off. Docker's default seccomp profile prevents that, and runs then
     /// differ wherever a program's behavior depends on its addresses.
-    pub fn fixes_addresses() -> bool {
-        by_platform!(Backend::fixes_addresses(), false)
+    pub fn can_disable_aslr() -> bool {
+        by_platform!(Backend::can_disable_aslr(), false)
     }
 
     /// Runs `work` while no engine in this process is running. Use it to spawn a process of your own:
@@ -92,8 +92,8 @@ impl Engine {
 
     /// Runs `work`, which calls [`Engine::run`] repeatedly, and saves CPU time by keeping the thread set up between the calls. Results
     /// do not change. `work` may read clocks, but must not spawn processes except through the engine.
-    pub fn in_a_row<T>(work: impl FnOnce() -> T) -> T {
-        by_platform!(Backend::in_a_row(work), work())
+    pub fn with_batched_runs<T>(work: impl FnOnce() -> T) -> T {
+        by_platform!(Backend::with_batched_runs(work), work())
     }
 
     // Nodes and programs.
@@ -109,7 +109,7 @@ impl Engine {
         /// Returns whether a node has lost power and not been restarted. Such a node does not respond to packets.
         fn is_off(&Engine, node: NodeId) -> bool;
         /// Returns the working directory in which a node's programs start.
-        fn folder(&Engine, node: NodeId) -> &Path;
+        fn node_dir(&Engine, node: NodeId) -> &Path;
         /// Returns the file that receives a node's standard output and standard error. It exists once a program has started.
         fn output(&Engine, node: NodeId) -> PathBuf;
         /// Appends to the standard input of a node's program. Does nothing if the program has exited.
@@ -139,7 +139,7 @@ impl Engine {
         /// Completes a program's outgoing connection.
         fn connected(&mut Engine, end: End) -> Result<(), Error>;
         /// Fails a program's outgoing connection. Does nothing if the connection is already established.
-        fn refuse(&mut Engine, end: End, why: Refusal);
+        fn refuse(&mut Engine, end: End, reason: Refusal);
         /// Delivers bytes to a program. A closed socket responds with [`Event::Reset`].
         fn deliver(&mut Engine, end: End, bytes: &[u8]);
         /// Returns whether the program's socket accepted the last delivery.
@@ -155,10 +155,10 @@ impl Engine {
         /// Returns the timeouts that the program has set on a connection.
         fn timeouts(&Engine, end: End) -> Timeouts;
         /// Turns on backpressure: the program blocks once it has sent 4 MiB that the caller has not acknowledged with
-        /// [`Engine::passed_on`]. By default, only connections between two programs have backpressure.
-        fn pace(&mut Engine, end: End);
-        /// Acknowledges bytes that a program sent after [`Engine::pace`].
-        fn passed_on(&mut Engine, end: End, bytes: usize);
+        /// [`Engine::acknowledge_sent`]. By default, only connections between two programs have backpressure.
+        fn enable_flow_control(&mut Engine, end: End);
+        /// Acknowledges bytes that a program sent after [`Engine::enable_flow_control`].
+        fn acknowledge_sent(&mut Engine, end: End, bytes: usize);
         /// Delivers a datagram to a node. Returns `false` if no socket receives it, which the caller reports to the sender with
         /// [`Engine::datagram_refused`]. A node without power drops the datagram silently, and the result is `true`.
         fn deliver_datagram(&mut Engine, node: NodeId, from: SocketAddrV4, to: SocketAddrV4, bytes: &[u8]) -> bool;
@@ -176,9 +176,9 @@ impl Engine {
         fn resume(&mut Engine, node: NodeId);
         /// Offsets a node's wall clock from the true time. A negative offset sets the clock back.
         fn set_clock(&mut Engine, node: NodeId, ahead_ms: i64);
-        /// Schedules a node's threads in a random order seeded by `draw`, and delays some of them, as a kernel might. `None` restores
+        /// Schedules a node's threads in a random order seeded by `seed`, and delays some of them, as a kernel might. `None` restores
         /// the default order.
-        fn interleave(&mut Engine, node: NodeId, draw: Option<u64>) -> Result<(), Error>;
+        fn interleave(&mut Engine, node: NodeId, seed: Option<u64>) -> Result<(), Error>;
         /// Cuts a node's power without notifying its peers, and returns the number of bytes lost. Files and directories revert to their
         /// last sync, plus `torn_permille` thousandths of the later changes, in whole sectors. In-memory file systems are emptied.
         fn lose_power(&mut Engine, node: NodeId, torn_permille: u16) -> Result<u64, Error>;
@@ -188,7 +188,7 @@ impl Engine {
         /// are empty.
         fn flip_bit(&mut Engine, node: NodeId, at_permille: u16, bit: u8) -> Result<bool, Error>;
         /// Sets the fault that affects a node's disk from now on.
-        fn trouble_disk(&mut Engine, node: NodeId, trouble: Trouble);
+        fn set_disk_fault(&mut Engine, node: NodeId, fault: DiskFault);
         /// Makes all writes to a node's disk durable.
         fn sync_disk(&mut Engine, node: NodeId);
     }
@@ -202,7 +202,7 @@ impl Engine {
         /// Returns a node's disk activity since the last call.
         fn take_disk_use(&mut Engine, node: NodeId) -> DiskUse;
         /// Returns how often [`Engine::interleave`] has delayed a node's threads since the last call.
-        fn take_held_up(&mut Engine, node: NodeId) -> u64;
+        fn take_thread_delay_count(&mut Engine, node: NodeId) -> u64;
         /// Returns a node's intercepted system calls since the last call, with their counts, most frequent first.
         fn take_calls(&mut Engine, node: NodeId) -> Vec<(&'static str, u64)>;
         /// Returns how often programs have set a timer or timeout to each multiple of 500 ms, up to 30 s. Such round values usually

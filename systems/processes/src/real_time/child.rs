@@ -8,7 +8,7 @@ use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 
 use super::group::{self, Signal};
 use super::streams::{Input, LogWatcher};
-use crate::output_limits::{input_excess, log_excess};
+use crate::output_limits::{input_limit_message, log_limit_message};
 use crate::{Engine, Program};
 
 /// The maximum number of chunks of standard output that wait in memory. After that the pipe fills up and the program waits.
@@ -16,44 +16,44 @@ const MAX_QUEUED_CHUNKS: usize = 64;
 
 /// Ends the group of processes of a program when this process has ended without doing so: its standard input is closed then. A line says
 /// that there is nothing left to end.
-const GUARD: &str = "read done || kill -9 \"-$0\"";
+const GUARD_SCRIPT: &str = "read done || kill -9 \"-$0\"";
 
 /// A program, and the group of its processes. All end with it.
 #[derive(Debug)]
 pub(super) struct Child {
     process: process::Child,
     guard: process::Child,
-    printed: Option<Receiver<Vec<u8>>>,
+    stdout_chunks: Option<Receiver<Vec<u8>>>,
     input: Option<Input>,
     log_watcher: Option<LogWatcher>,
 }
 
 impl Child {
     /// Starts a program in a folder. What it prints goes to the file `output`.
-    pub(super) fn start(program: &Program, folder: &Path, output: &Path) -> io::Result<Child> {
+    pub(super) fn start(program: &Program, dir: &Path, output: &Path) -> io::Result<Child> {
         let log = OpenOptions::new().create(true).append(true).open(output)?;
-        let variables = program.environment.iter().map(|(name, value)| (name, Program::in_folder(value, folder)));
+        let env_vars = program.environment.iter().map(|(name, value)| (name, Program::resolve_node_dir(value, dir)));
         let mut command = Command::new(&program.path);
-        command.args(&program.arguments).env_clear().envs(variables);
-        command.current_dir(folder).stderr(log.try_clone()?);
+        command.args(&program.arguments).env_clear().envs(env_vars);
+        command.current_dir(dir).stderr(log.try_clone()?);
         group::lead_new_group(&mut command);
-        if program.talks {
+        if program.has_piped_stdio {
             command.stdin(Stdio::piped()).stdout(Stdio::piped());
         } else {
             command.stdin(Stdio::null()).stdout(log.try_clone()?);
         }
         let mut process = Engine::between_runs(|| command.spawn())?;
-        let printed = process.stdout.take().map(|mut output| {
-            let (sends, printed) = sync_channel(MAX_QUEUED_CHUNKS);
-            std::thread::spawn(move || pass_on(&mut output, &sends));
-            printed
+        let stdout_chunks = process.stdout.take().map(|mut output| {
+            let (sender, stdout_chunks) = sync_channel(MAX_QUEUED_CHUNKS);
+            std::thread::spawn(move || forward_output(&mut output, &sender));
+            stdout_chunks
         });
         let mut guard = Command::new("sh");
-        guard.args(["-c", GUARD, &process.id().to_string()]).stdin(Stdio::piped());
+        guard.args(["-c", GUARD_SCRIPT, &process.id().to_string()]).stdin(Stdio::piped());
         group::lead_new_group(&mut guard);
         guard.stdout(Stdio::null()).stderr(Stdio::null());
         match Engine::between_runs(|| guard.spawn()) {
-            Ok(guard) => Child { process, guard, printed, input: None, log_watcher: None }.with_streams(log),
+            Ok(guard) => Child { process, guard, stdout_chunks, input: None, log_watcher: None }.with_streams(log),
             Err(error) => {
                 process.kill()?;
                 process.wait()?;
@@ -70,19 +70,19 @@ impl Child {
     }
 
     /// Describes the limit that the program has exceeded, if any.
-    pub(super) fn excess(&self) -> Option<String> {
-        let log = self.log_watcher.as_ref().is_some_and(LogWatcher::exceeds_limit).then(log_excess);
-        log.or_else(|| self.input.as_ref().is_some_and(Input::exceeds_limit).then(input_excess))
+    pub(super) fn exceeded_limit(&self) -> Option<String> {
+        let log = self.log_watcher.as_ref().is_some_and(LogWatcher::exceeds_limit).then(log_limit_message);
+        log.or_else(|| self.input.as_ref().is_some_and(Input::exceeds_limit).then(input_limit_message))
     }
 
     /// The number of its first process, which is also that of their group.
-    pub(super) fn number(&self) -> u32 {
+    pub(super) fn pid(&self) -> u32 {
         self.process.id()
     }
 
     /// What it wrote to its standard output since the last time.
-    pub(super) fn printed(&self) -> impl Iterator<Item = Vec<u8>> {
-        self.printed.iter().flat_map(Receiver::try_iter).take(MAX_QUEUED_CHUNKS + 1)
+    pub(super) fn take_stdout(&self) -> impl Iterator<Item = Vec<u8>> {
+        self.stdout_chunks.iter().flat_map(Receiver::try_iter).take(MAX_QUEUED_CHUNKS + 1)
     }
 
     pub(super) fn write_input(&mut self, bytes: &[u8]) {
@@ -108,9 +108,9 @@ impl Drop for Child {
         self.log_watcher = None;
         self.signal(Signal::Kill);
         let _ = self.process.wait();
-        let written = self.guard.stdin.take().map(|mut line: ChildStdin| line.write_all(b"\n"));
+        let write_result = self.guard.stdin.take().map(|mut stdin: ChildStdin| stdin.write_all(b"\n"));
         // A guard that can't be told has ended, or would signal a group that is gone.
-        if !matches!(written, Some(Ok(()))) {
+        if !matches!(write_result, Some(Ok(()))) {
             let _ = self.guard.kill();
         }
         let _ = self.guard.wait();
@@ -118,10 +118,10 @@ impl Drop for Child {
 }
 
 /// Reads until the program has closed its output, or nobody wants more.
-fn pass_on(output: &mut impl Read, sends: &SyncSender<Vec<u8>>) {
+fn forward_output(output: &mut impl Read, sender: &SyncSender<Vec<u8>>) {
     let mut bytes = vec![0; 64 << 10];
     while let Ok(count @ 1..) = output.read(&mut bytes) {
-        if sends.send(bytes[..count].to_vec()).is_err() {
+        if sender.send(bytes[..count].to_vec()).is_err() {
             return;
         }
     }
@@ -136,31 +136,31 @@ mod tests {
     use super::*;
 
     /// A program that starts another one and waits for it.
-    fn started(folder: &Path) -> Child {
-        let program = Program::new("/bin/sh").args(["-c", "sleep 1000 & echo started; wait"]).talks();
-        let child = Child::start(&program, folder, &folder.join("output")).expect("the shell starts");
-        while child.printed().next().is_none() {
+    fn start_shell_with_child(dir: &Path) -> Child {
+        let program = Program::new("/bin/sh").args(["-c", "sleep 1000 & echo started; wait"]).piped_stdio();
+        let child = Child::start(&program, dir, &dir.join("output")).expect("the shell starts");
+        while child.take_stdout().next().is_none() {
             std::thread::sleep(Duration::from_millis(1));
         }
         child
     }
 
     /// All who could write to its output are gone.
-    fn is_over(printed: &Receiver<Vec<u8>>) -> bool {
-        printed.recv_timeout(Duration::from_secs(20)) == Err(RecvTimeoutError::Disconnected)
+    fn is_output_closed(stdout_chunks: &Receiver<Vec<u8>>) -> bool {
+        stdout_chunks.recv_timeout(Duration::from_secs(20)) == Err(RecvTimeoutError::Disconnected)
     }
 
     #[test]
-    fn a_program_ends_with_all_that_it_started_when_it_is_dropped_or_nobody_is_left_to_drop_it() {
-        let folder = tempfile::tempdir().expect("the temporary directory is created");
-        let mut child = started(folder.path());
-        let printed = child.printed.take().expect("standard I/O is connected");
+    fn kills_the_process_group_on_drop_or_parent_exit() {
+        let dir = tempfile::tempdir().expect("the temporary directory is created");
+        let mut child = start_shell_with_child(dir.path());
+        let stdout_chunks = child.stdout_chunks.take().expect("standard I/O is connected");
         drop(child);
-        assert!(is_over(&printed));
+        assert!(is_output_closed(&stdout_chunks));
 
-        let mut child = started(folder.path());
+        let mut child = start_shell_with_child(dir.path());
         // As the end of this process does.
         drop(child.guard.stdin.take());
-        assert!(is_over(&child.printed.take().expect("standard I/O is connected")));
+        assert!(is_output_closed(&child.stdout_chunks.take().expect("standard I/O is connected")));
     }
 }

@@ -5,54 +5,54 @@ use std::net::SocketAddrV4;
 use std::process::Command;
 
 /// Which of these processes, or of the groups that they lead, has a socket that connects from one address to another.
-pub(super) fn of(from: SocketAddrV4, to: SocketAddrV4, leaders: &[u32]) -> Option<u32> {
+pub(super) fn find_owner(from: SocketAddrV4, to: SocketAddrV4, leaders: &[u32]) -> Option<u32> {
     match fs::read_to_string("/proc/net/tcp") {
-        Ok(sockets) => by_number(&number(&sockets, from, to)?, leaders),
-        Err(_) => by_lsof(from, leaders),
+        Ok(sockets) => find_owner_in_proc(&find_socket_link(&sockets, from, to)?, leaders),
+        Err(_) => find_owner_with_lsof(from, leaders),
     }
 }
 
 /// The number of a socket among all sockets of the machine, as Linux tells them.
-fn number(sockets: &str, from: SocketAddrV4, to: SocketAddrV4) -> Option<String> {
-    let shown = |address: SocketAddrV4| {
+fn find_socket_link(sockets: &str, from: SocketAddrV4, to: SocketAddrV4) -> Option<String> {
+    let format_address = |address: SocketAddrV4| {
         let ip = u32::from_ne_bytes(address.ip().octets());
         format!("{ip:08X}:{:04X}", address.port())
     };
-    let (from, to) = (shown(from), shown(to));
-    let is_it = |fields: &Vec<&str>| fields.get(1..3) == Some(&[&from, &to]);
-    let found = sockets.lines().map(|line| line.split_whitespace().collect::<Vec<_>>()).find(is_it)?;
+    let (from, to) = (format_address(from), format_address(to));
+    let is_match = |fields: &Vec<&str>| fields.get(1..3) == Some(&[&from, &to]);
+    let row = sockets.lines().map(|line| line.split_whitespace().collect::<Vec<_>>()).find(is_match)?;
     // 0 is a socket that its process has closed.
-    found.get(9).filter(|number| **number != "0").map(|number| format!("socket:[{number}]"))
+    row.get(9).filter(|inode| **inode != "0").map(|inode| format!("socket:[{inode}]"))
 }
 
-fn by_number(socket: &str, leaders: &[u32]) -> Option<u32> {
-    let has = |process: &u32| {
+fn find_owner_in_proc(socket: &str, leaders: &[u32]) -> Option<u32> {
+    let has_socket = |process: &u32| {
         let files = fs::read_dir(format!("/proc/{process}/fd")).into_iter().flatten().flatten();
         files.filter_map(|file| fs::read_link(file.path()).ok()).any(|target| target.as_os_str() == socket)
     };
     // Most programs are one process.
-    leaders.iter().copied().find(has).or_else(|| {
+    leaders.iter().copied().find(has_socket).or_else(|| {
         let processes =
             fs::read_dir("/proc").ok()?.flatten().filter_map(|entry| entry.file_name().to_str()?.parse().ok());
-        let of_cluster = processes.filter_map(|process: u32| Some((process, group(process)?)));
-        of_cluster
+        let process_groups = processes.filter_map(|process: u32| Some((process, process_group_id(process)?)));
+        process_groups
             .filter(|(_, group)| leaders.contains(group))
-            .find(|(process, _)| has(process))
+            .find(|(process, _)| has_socket(process))
             .map(|(_, group)| group)
     })
 }
 
 /// The group of a process, by the fifth field of its state; the second is a name in parentheses.
-fn group(process: u32) -> Option<u32> {
-    let state = fs::read_to_string(format!("/proc/{process}/stat")).ok()?;
-    state.rsplit_once(')')?.1.split_whitespace().nth(2)?.parse().ok()
+fn process_group_id(process: u32) -> Option<u32> {
+    let stat = fs::read_to_string(format!("/proc/{process}/stat")).ok()?;
+    stat.rsplit_once(')')?.1.split_whitespace().nth(2)?.parse().ok()
 }
 
 /// The same where there is no `/proc`, as on macOS.
-fn by_lsof(from: SocketAddrV4, leaders: &[u32]) -> Option<u32> {
+fn find_owner_with_lsof(from: SocketAddrV4, leaders: &[u32]) -> Option<u32> {
     let socket = format!("-iTCP@{}:{}", from.ip(), from.port());
-    let listed = Command::new("lsof").args(["-nP", "-Fg", "-g", &socket]).output().ok()?;
-    let groups = String::from_utf8_lossy(&listed.stdout).into_owned();
+    let output = Command::new("lsof").args(["-nP", "-Fg", "-g", &socket]).output().ok()?;
+    let groups = String::from_utf8_lossy(&output.stdout).into_owned();
     groups.lines().filter_map(|line| line.strip_prefix('g')?.parse().ok()).find(|group| leaders.contains(group))
 }
 
@@ -64,7 +64,7 @@ mod tests {
     use super::*;
 
     /// The address that a test has made.
-    fn v4(address: std::io::Result<SocketAddr>) -> SocketAddrV4 {
+    fn expect_v4(address: std::io::Result<SocketAddr>) -> SocketAddrV4 {
         match address.expect("the socket has a local address") {
             SocketAddr::V4(address) => address,
             SocketAddr::V6(address) => panic!("expected an IPv4 address, got {address}"),
@@ -72,12 +72,13 @@ mod tests {
     }
 
     #[test]
-    fn a_connection_is_its_processes_and_nobody_elses() {
+    fn finds_the_process_that_owns_a_connection() {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).expect("a port is free");
         let stream = TcpStream::connect(listener.local_addr().expect("the listener has an address"))
             .expect("the listener accepts connections");
-        let (from, to, me) = (v4(stream.local_addr()), v4(listener.local_addr()), std::process::id());
-        assert_eq!(of(from, to, &[1, me]), Some(me));
-        assert_eq!(of(from, SocketAddrV4::new(*to.ip(), 1), &[me]), None);
+        let (from, to, current_pid) =
+            (expect_v4(stream.local_addr()), expect_v4(listener.local_addr()), std::process::id());
+        assert_eq!(find_owner(from, to, &[1, current_pid]), Some(current_pid));
+        assert_eq!(find_owner(from, SocketAddrV4::new(*to.ip(), 1), &[current_pid]), None);
     }
 }

@@ -56,11 +56,11 @@ pub(super) struct LogWatcher {
 impl LogWatcher {
     /// Calls `kill` if `log` exceeds the limit before the watcher is dropped.
     pub(super) fn new(log: File, kill: impl FnOnce() + Send + 'static) -> io::Result<LogWatcher> {
-        let (log, (stop, stopped)) = (Arc::new(log), channel());
-        let watched = log.clone();
+        let (log, (stop, stop_receiver)) = (Arc::new(log), channel());
+        let watched_log = log.clone();
         let thread = thread::Builder::new().spawn(move || {
-            while stopped.recv_timeout(POLL_INTERVAL) == Err(RecvTimeoutError::Timeout) {
-                if is_too_large(&watched) {
+            while stop_receiver.recv_timeout(POLL_INTERVAL) == Err(RecvTimeoutError::Timeout) {
+                if is_too_large(&watched_log) {
                     return kill();
                 }
             }
@@ -92,7 +92,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn input_that_nobody_reads_does_not_block_and_is_limited() {
+    fn unread_input_does_not_block_and_is_limited() {
         let (_reader, writer) = io::pipe().unwrap();
         let input = Input::new(writer).unwrap();
         input.write(&vec![0; MAX_UNREAD_INPUT_BYTES]);

@@ -10,23 +10,23 @@ use socket2::{Domain, SockRef, Socket, Type};
 use crate::{End, Event, NodeId};
 
 /// The most that is read from a socket at a time.
-const SEGMENT_BYTES: usize = 64 << 10;
+const READ_BUFFER_BYTES: usize = 64 << 10;
 
 /// A program whose bytes the network has yet to take may send no more than these.
 const WINDOW_BYTES: usize = 1 << 20;
 
 /// A program that does not take a connection within this time has a full queue.
-const PATIENCE: Duration = Duration::from_millis(100);
+const CONNECT_TIMEOUT: Duration = Duration::from_millis(100);
 
 /// All connections of a cluster.
 #[derive(Debug, Default)]
-pub(super) struct Wires {
-    wires: BTreeMap<End, Wire>,
-    added: u64,
+pub(super) struct Connections {
+    by_end: BTreeMap<End, Connection>,
+    last_id: u64,
 }
 
 #[derive(Debug)]
-struct Wire {
+struct Connection {
     node: NodeId,
     stream: TcpStream,
     /// The address that opened the connection. The two wires of a connection between programs share it.
@@ -34,105 +34,121 @@ struct Wire {
     /// Whether both ends stand: before that nothing is read.
     is_open: bool,
     /// What the program has yet to take.
-    going: VecDeque<u8>,
+    write_buffer: VecDeque<u8>,
     /// Nothing will follow that.
-    ends: bool,
+    shutdown_pending: bool,
     /// The program will send no more.
     has_finished: bool,
     /// What it sent and the network has yet to take.
-    coming_bytes: usize,
+    unacknowledged_bytes: usize,
 }
 
 /// Connects from one address of this machine to another.
 pub(super) fn connect(from: Ipv4Addr, to: SocketAddrV4) -> io::Result<TcpStream> {
     let socket = Socket::new(Domain::IPV4, Type::STREAM, None)?;
     socket.bind(&SocketAddrV4::new(from, 0).into())?;
-    socket.connect_timeout(&to.into(), PATIENCE)?;
+    socket.connect_timeout(&to.into(), CONNECT_TIMEOUT)?;
     Ok(socket.into())
 }
 
-impl Wires {
+impl Connections {
     /// Adds a connection of a program on this node.
     pub(super) fn add(&mut self, node: NodeId, stream: TcpStream, initiator: SocketAddrV4) -> io::Result<End> {
         stream.set_nonblocking(true)?;
         stream.set_nodelay(true)?;
-        self.added += 1;
-        let end = End(self.added);
-        let going = VecDeque::new();
-        let wire =
-            Wire { node, stream, initiator, is_open: false, going, ends: false, has_finished: false, coming_bytes: 0 };
-        self.wires.insert(end, wire);
+        self.last_id += 1;
+        let end = End(self.last_id);
+        let write_buffer = VecDeque::new();
+        let connection = Connection {
+            node,
+            stream,
+            initiator,
+            is_open: false,
+            write_buffer,
+            shutdown_pending: false,
+            has_finished: false,
+            unacknowledged_bytes: 0,
+        };
+        self.by_end.insert(end, connection);
         Ok(end)
     }
 
     pub(super) fn open(&mut self, end: End) {
-        self.change(end, |wire| wire.is_open = true);
+        self.update(end, |connection| connection.is_open = true);
     }
 
     pub(super) fn deliver(&mut self, end: End, bytes: &[u8]) {
-        self.change(end, |wire| wire.going.extend(bytes));
+        self.update(end, |connection| connection.write_buffer.extend(bytes));
     }
 
     pub(super) fn finish(&mut self, end: End) {
-        self.change(end, |wire| wire.ends = true);
+        self.update(end, |connection| connection.shutdown_pending = true);
     }
 
-    pub(super) fn passed_on(&mut self, end: End, bytes: usize) {
-        self.change(end, |wire| wire.coming_bytes = wire.coming_bytes.saturating_sub(bytes));
+    pub(super) fn acknowledge_sent(&mut self, end: End, bytes: usize) {
+        self.update(end, |connection| {
+            connection.unacknowledged_bytes = connection.unacknowledged_bytes.saturating_sub(bytes)
+        });
     }
 
-    fn change(&mut self, end: End, change: impl FnOnce(&mut Wire)) {
+    fn update(&mut self, end: End, change: impl FnOnce(&mut Connection)) {
         // One that has ended meanwhile needs nothing.
-        if let Some(wire) = self.wires.get_mut(&end) {
-            change(wire);
+        if let Some(connection) = self.by_end.get_mut(&end) {
+            change(connection);
         }
     }
 
     pub(super) fn unread_bytes(&self, end: End) -> usize {
-        self.wires.get(&end).map_or(0, |wire| wire.going.len())
+        self.by_end.get(&end).map_or(0, |connection| connection.write_buffer.len())
     }
 
     /// Breaks a connection, so that its program sees it.
     pub(super) fn reset(&mut self, end: End) {
-        if let Some(wire) = self.wires.remove(&end) {
+        if let Some(connection) = self.by_end.remove(&end) {
             // Without it the program is told that all is well.
-            let _ = SockRef::from(&wire.stream).set_linger(Some(Duration::ZERO));
+            let _ = SockRef::from(&connection.stream).set_linger(Some(Duration::ZERO));
         }
     }
 
     /// The program of this node is gone, and its connections with it.
-    pub(super) fn lose(&mut self, node: NodeId) {
-        self.wires.retain(|_, wire| wire.node != node);
+    pub(super) fn remove_node(&mut self, node: NodeId) {
+        self.by_end.retain(|_, connection| connection.node != node);
     }
 
     /// Moves bytes, and says what the programs sent.
     pub(super) fn poll(&mut self, events: &mut Vec<Event>) {
         // Nothing is read from a program while its peer is a full window behind, so that the sender waits as it does with TCP.
-        let backlogged = self.wires.iter().filter(|(_, wire)| wire.going.len() >= WINDOW_BYTES);
-        let backlogged: Vec<(End, SocketAddrV4)> = backlogged.map(|(&end, wire)| (end, wire.initiator)).collect();
-        self.wires.retain(|&end, wire| {
-            let must_wait = backlogged.iter().any(|&(peer, initiator)| peer != end && initiator == wire.initiator);
-            if wire.send().and_then(|()| if must_wait { Ok(()) } else { wire.receive(end, events) }).is_err() {
+        let backlogged = self.by_end.iter().filter(|(_, connection)| connection.write_buffer.len() >= WINDOW_BYTES);
+        let backlogged: Vec<(End, SocketAddrV4)> =
+            backlogged.map(|(&end, connection)| (end, connection.initiator)).collect();
+        self.by_end.retain(|&end, connection| {
+            let must_wait =
+                backlogged.iter().any(|&(peer, initiator)| peer != end && initiator == connection.initiator);
+            if connection
+                .send()
+                .and_then(|()| if must_wait { Ok(()) } else { connection.receive(end, events) })
+                .is_err()
+            {
                 events.push(Event::Reset { end });
                 return false;
             }
-            !(wire.has_finished && wire.ends && wire.going.is_empty())
+            !(connection.has_finished && connection.shutdown_pending && connection.write_buffer.is_empty())
         });
     }
 }
 
-impl Wire {
+impl Connection {
     fn send(&mut self) -> io::Result<()> {
-        while !self.going.is_empty() {
-            let (first, _) = self.going.as_slices();
+        while !self.write_buffer.is_empty() {
+            let (first, _) = self.write_buffer.as_slices();
             match self.stream.write(first) {
-                Ok(count) => drop(self.going.drain(..count)),
+                Ok(count) => drop(self.write_buffer.drain(..count)),
                 Err(error) if error.kind() == ErrorKind::WouldBlock => return Ok(()),
                 Err(error) if error.kind() == ErrorKind::Interrupted => {}
                 Err(error) => return Err(error),
             }
         }
-        if self.ends {
+        if self.shutdown_pending {
             // It was shut before, or the program has just closed it.
             let _ = self.stream.shutdown(Shutdown::Write);
         }
@@ -140,15 +156,15 @@ impl Wire {
     }
 
     fn receive(&mut self, end: End, events: &mut Vec<Event>) -> io::Result<()> {
-        let mut bytes = vec![0; SEGMENT_BYTES];
-        while self.is_open && !self.has_finished && self.coming_bytes < WINDOW_BYTES {
+        let mut bytes = vec![0; READ_BUFFER_BYTES];
+        while self.is_open && !self.has_finished && self.unacknowledged_bytes < WINDOW_BYTES {
             match self.stream.read(&mut bytes) {
                 Ok(0) => {
                     self.has_finished = true;
                     events.push(Event::Finished { end });
                 }
                 Ok(count) => {
-                    self.coming_bytes += count;
+                    self.unacknowledged_bytes += count;
                     events.push(Event::Sent { end, bytes: bytes[..count].to_vec() });
                 }
                 Err(error) if error.kind() == ErrorKind::WouldBlock => return Ok(()),
@@ -168,7 +184,7 @@ mod tests {
 
     #[test]
     fn nothing_is_read_from_a_sender_whose_peer_does_not_read() {
-        let (mut wires, listener) = (Wires::default(), TcpListener::bind("127.0.0.1:0").unwrap());
+        let (mut wires, listener) = (Connections::default(), TcpListener::bind("127.0.0.1:0").unwrap());
         let [(_, mut sender), (receiver, _idle)] = [0, 1].map(|node| {
             let program = TcpStream::connect(listener.local_addr().unwrap()).unwrap();
             let end = wires.add(NodeId(node), listener.accept().unwrap().0, "10.0.0.1:5".parse().unwrap()).unwrap();

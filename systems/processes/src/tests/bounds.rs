@@ -3,15 +3,15 @@
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use super::installed;
+use super::find_program;
 use crate::{Bounds, Engine, Error, Machine, Network, Program};
 
 /// How a run of this script ends that has narrow bounds.
-fn end_of(script: &str, silence: Duration) -> String {
-    let python = installed("python3");
-    let folder = tempfile::tempdir().unwrap();
+fn run_until_error(script: &str, silence: Duration) -> String {
+    let python = find_program("python3");
+    let dir = tempfile::tempdir().unwrap();
     let bounds = Bounds { threads: 20, memory_bytes: 200 << 20, written_bytes: 10 << 20, silence };
-    let mut engine = Engine::new(1, folder.path(), bounds).unwrap();
+    let mut engine = Engine::new(1, dir.path(), bounds).unwrap();
     let node = engine.add_node(Machine { name: "n1".into(), address: [10, 0, 0, 1].into() }).unwrap();
     engine.start(node, &Program::new(python).args(["-c", script])).unwrap();
     let error = loop {
@@ -23,51 +23,51 @@ fn end_of(script: &str, silence: Duration) -> String {
     };
     let pids: Vec<_> = engine.tasks.processes.values().map(|process| process.pid).collect();
     drop(engine);
-    assert!(pids.iter().all(|pid| is_zombie(pid.as_raw())));
+    assert!(pids.iter().all(|pid| has_exited(pid.as_raw())));
     error.to_string()
 }
 
 /// Whoever inherits a killed process may not have buried it yet.
-fn is_zombie(pid: i32) -> bool {
+fn has_exited(pid: i32) -> bool {
     std::fs::read_to_string(format!("/proc/{pid}/stat")).map_or(true, |state| state.contains(") Z"))
 }
 
-fn check(script: &str, wanted: &str) {
-    check_after(Duration::from_secs(20), script, wanted);
+fn assert_run_fails(script: &str, expected: &str) {
+    assert_run_fails_with_cpu_limit(Duration::from_secs(20), script, expected);
 }
 
-fn check_after(silence: Duration, script: &str, wanted: &str) {
-    let error = end_of(script, silence);
-    assert_eq!(error, format!("python3 on `n1` {wanted}"));
-}
-
-#[test]
-fn a_program_that_forks_without_end_is_ended() {
-    check("import os\nwhile True: os.fork()", "has more than 20 threads; it was ended");
+fn assert_run_fails_with_cpu_limit(silence: Duration, script: &str, expected: &str) {
+    let error = run_until_error(script, silence);
+    assert_eq!(error, format!("python3 on `n1` {expected}"));
 }
 
 #[test]
-fn a_program_that_takes_memory_without_end_is_ended() {
-    check("a = []\nwhile True: a.append(bytes(1 << 20))", "took more than 200 MiB of memory; it was ended");
+fn kills_a_fork_bomb() {
+    assert_run_fails("import os\nwhile True: os.fork()", "has more than 20 threads; it was ended");
 }
 
 #[test]
-fn a_program_that_writes_without_end_is_ended() {
-    check("f = open('f', 'w')\nwhile True: f.write('x' * 1000)", "wrote more than 10 MiB; it was ended");
+fn kills_a_program_that_exceeds_the_memory_limit() {
+    assert_run_fails("a = []\nwhile True: a.append(bytes(1 << 20))", "took more than 200 MiB of memory; it was ended");
 }
 
 #[test]
-fn a_program_that_reserves_disks_without_end_is_ended() {
+fn kills_a_program_that_exceeds_the_write_limit() {
+    assert_run_fails("f = open('f', 'w')\nwhile True: f.write('x' * 1000)", "wrote more than 10 MiB; it was ended");
+}
+
+#[test]
+fn fallocate_counts_toward_the_write_limit() {
     let script = "import os\nfor number in range(9): os.posix_fallocate(os.open(str(number), os.O_CREAT | os.O_RDWR), 0, 9 << 20)";
-    check(script, "wrote more than 10 MiB; it was ended");
+    assert_run_fails(script, "wrote more than 10 MiB; it was ended");
 }
 
 #[test]
-fn a_program_that_sends_without_end_is_ended() {
-    let python = installed("python3");
-    let folder = tempfile::tempdir().unwrap();
+fn socket_sends_count_toward_the_write_limit() {
+    let python = find_program("python3");
+    let dir = tempfile::tempdir().unwrap();
     let bounds = Bounds { written_bytes: 10 << 20, ..Bounds::default() };
-    let mut network = Network::new(Engine::new(1, folder.path(), bounds).unwrap(), 1);
+    let mut network = Network::new(Engine::new(1, dir.path(), bounds).unwrap(), 1);
     let node = network.add_node("n1", [10, 0, 0, 1]).unwrap();
     let script = "import socket\npeer = socket.create_server(('0.0.0.0', 80)).accept()[0]\nwhile True: peer.sendall(bytes(1 << 16))";
     network.engine.start(node, &Program::new(python).args(["-c", script])).unwrap();
@@ -82,57 +82,61 @@ fn a_program_that_sends_without_end_is_ended() {
 }
 
 #[test]
-fn a_program_that_never_calls_the_system_is_ended() {
-    check_after(Duration::from_secs(1), "while True: pass", "ran for 1s without a system call; it was ended");
+fn kills_a_program_that_makes_no_system_calls() {
+    assert_run_fails_with_cpu_limit(
+        Duration::from_secs(1),
+        "while True: pass",
+        "ran for 1s without a system call; it was ended",
+    );
 }
 
 #[test]
-fn time_passes_for_a_program_that_never_waits() {
-    let python = installed("python3");
+fn time_advances_for_a_program_that_never_blocks() {
+    let python = find_program("python3");
     let script = "import os\nfor _ in range(100_000): os.getppid()";
-    let life = super::live(1, &Program::new(python).args(["-c", script]));
-    assert!((50..200).contains(&life.end.as_millis()), "{:?}", life.end);
+    let outcome = super::run_to_exit(1, &Program::new(python).args(["-c", script]));
+    assert!((50..200).contains(&outcome.exit_time.as_millis()), "{:?}", outcome.exit_time);
 }
 
 #[test]
-fn a_call_that_cannot_be_repeated_ends_the_run_with_its_name() {
+fn reports_a_nondeterministic_system_call_by_name() {
     let script = "import ctypes; ctypes.CDLL(None).syscall(101)";
-    check(script, "called `ptrace`, which the engine cannot run deterministically");
+    assert_run_fails(script, "called `ptrace`, which the engine cannot run deterministically");
 }
 
 #[test]
-fn a_program_that_is_missing_is_named() {
-    let (_folder, mut engine, node) = super::single(1);
+fn reports_the_path_of_a_missing_program() {
+    let (_dir, mut engine, node) = super::single_node_engine(1);
     let error = engine.start(node, &Program::new("/no/such/program")).unwrap_err();
     assert!(matches!(&error, Error::NotStarted { program, .. } if program == "/no/such/program"), "{error}");
 }
 
 #[test]
 fn no_program_survives_an_engine_that_is_killed() {
-    const FOLDER: &str = "NETSPLIT_KILLED_ENGINE";
-    let python = installed("python3");
-    if let Some(folder) = std::env::var_os(FOLDER) {
+    const DIR_ENV_VAR: &str = "NETSPLIT_KILLED_ENGINE";
+    let python = find_program("python3");
+    if let Some(dir) = std::env::var_os(DIR_ENV_VAR) {
         // the engine that is killed, in a process of its own
-        let mut engine = Engine::new(1, Path::new(&folder), Bounds::default()).unwrap();
+        let mut engine = Engine::new(1, Path::new(&dir), Bounds::default()).unwrap();
         let node = engine.add_node(Machine { name: "n1".into(), address: [10, 0, 0, 1].into() }).unwrap();
         let script = "import os, time; os.fork(); time.sleep(1000)";
         engine.start(node, &Program::new(python).args(["-c", script])).unwrap();
         engine.run().unwrap();
         let pids = engine.tasks.processes.values().map(|process| process.pid.to_string()).collect::<Vec<_>>();
-        std::fs::write(Path::new(&folder).join("part"), pids.join(" ")).unwrap();
-        std::fs::rename(Path::new(&folder).join("part"), Path::new(&folder).join("pids")).unwrap();
+        std::fs::write(Path::new(&dir).join("part"), pids.join(" ")).unwrap();
+        std::fs::rename(Path::new(&dir).join("part"), Path::new(&dir).join("pids")).unwrap();
         loop {
             std::thread::park();
         }
     }
-    let folder = tempfile::tempdir().unwrap();
+    let dir = tempfile::tempdir().unwrap();
     let mut victim = std::process::Command::new(std::env::current_exe().unwrap());
     let name = "tests::bounds::no_program_survives_an_engine_that_is_killed";
-    victim.args(["--exact", name]).env(FOLDER, folder.path()).stdout(std::process::Stdio::null());
+    victim.args(["--exact", name]).env(DIR_ENV_VAR, dir.path()).stdout(std::process::Stdio::null());
     let (mut victim, pids) = Engine::between_runs(|| {
         let mut victim = victim.spawn().unwrap();
         loop {
-            match std::fs::read_to_string(folder.path().join("pids")) {
+            match std::fs::read_to_string(dir.path().join("pids")) {
                 Ok(pids) => break (victim, pids),
                 Err(_) => assert!(victim.try_wait().unwrap().is_none(), "it ended by itself"),
             }
@@ -144,14 +148,14 @@ fn no_program_survives_an_engine_that_is_killed() {
     let pids: Vec<i32> = pids.split(' ').map(|pid| pid.parse().unwrap()).collect();
     assert_eq!(pids.len(), 2);
     let start = Instant::now();
-    while !pids.iter().all(|&pid| is_zombie(pid)) {
+    while !pids.iter().all(|&pid| has_exited(pid)) {
         assert!(start.elapsed() < Duration::from_secs(10), "{pids:?} live on");
     }
 }
 
 #[test]
-fn no_signal_leaves_the_node() {
-    let mut outside = Engine::between_runs(|| std::process::Command::new("sleep").arg("60").spawn()).unwrap();
+fn signals_cannot_reach_processes_outside_the_node() {
+    let mut host_process = Engine::between_runs(|| std::process::Command::new("sleep").arg("60").spawn()).unwrap();
     let script = format!(
         "
 import os, signal
@@ -163,12 +167,12 @@ for everybody in lambda: os.kill(-1, signal.SIGTERM), lambda: os.kill(0, signal.
     try: everybody()
     except OSError as error: print(error.strerror)
 print('sent')",
-        outside.id()
+        host_process.id()
     );
-    let life = super::python(&script);
-    let ended = outside.try_wait().unwrap();
-    outside.kill().unwrap();
-    outside.wait().unwrap();
-    assert_eq!(ended, None, "a process outside was ended");
-    assert!(life.printed.ends_with("sent\n"));
+    let outcome = super::run_python(&script);
+    let exit_status = host_process.try_wait().unwrap();
+    host_process.kill().unwrap();
+    host_process.wait().unwrap();
+    assert_eq!(exit_status, None, "a process outside was ended");
+    assert!(outcome.stdout.ends_with("sent\n"));
 }

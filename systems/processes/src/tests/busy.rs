@@ -3,13 +3,13 @@
 use std::path::Path;
 use std::time::Duration;
 
-use super::linux::ready_to_run;
-use super::{installed, live, single};
-use crate::engine::stop;
+use super::linux::build_command_line;
+use super::{find_program, run_to_exit, single_node_engine};
+use crate::engine::stop_thread;
 use crate::{Bounds, Event, Program};
 
 /// It makes more calls than a turn has, and many of the kind that a signal interrupts.
-const MAKES_THREADS: &str = "
+const THREADED_SCRIPT: &str = "
 import os, threading, time
 seen = []
 def work(name):
@@ -23,36 +23,36 @@ for thread in threads: thread.join()
 print(seen, [os.wait() for _ in range(3)], time.monotonic())";
 
 #[test]
-fn a_thread_that_is_stopped_while_it_calls_the_system_makes_the_same_calls() {
-    let python = installed("python3");
+fn watchdog_interruptions_do_not_change_system_calls() {
+    let python = find_program("python3");
     let run = |is_busy: bool| {
-        let (folder, mut engine, node) = single(1);
+        let (dir, mut engine, node) = single_node_engine(1);
         if is_busy {
-            engine.watchdog.disturb();
+            engine.watchdog.inject_interrupts();
         }
-        engine.start(node, &Program::new(&python).args(["-c", MAKES_THREADS])).unwrap();
+        engine.start(node, &Program::new(&python).args(["-c", THREADED_SCRIPT])).unwrap();
         while engine.is_running(node) {
             engine.run().unwrap();
             let next = engine.next_timer().unwrap_or(engine.now());
             engine.advance_to(next);
         }
-        (std::fs::read_to_string(folder.path().join("n1/log")).unwrap(), engine.take_calls(node))
+        (std::fs::read_to_string(dir.path().join("n1/log")).unwrap(), engine.take_calls(node))
     };
     assert_eq!(run(true), run(false));
 }
 
 #[test]
-fn a_wait_goes_on_when_its_thread_was_stopped_to_be_looked_at() {
-    let python = installed("python3");
+fn a_blocking_call_survives_a_watchdog_interruption() {
+    let python = find_program("python3");
     let script = "
 import ctypes, select, time
 poll = select.epoll()
 print(ctypes.CDLL(None).epoll_wait(poll.fileno(), ctypes.create_string_buffer(12), 1, 5000), round(time.monotonic()))";
-    let (folder, mut engine, node) = single(1);
+    let (dir, mut engine, node) = single_node_engine(1);
     engine.start(node, &Program::new(python).args(["-u", "-c", script])).unwrap();
     assert_eq!(engine.run().unwrap(), []);
     // The signal is there, and the thread waits, when another signal makes the engine look who takes it.
-    engine.tasks.threads.values().for_each(|thread| stop(thread.tid));
+    engine.tasks.threads.values().for_each(|thread| stop_thread(thread.tid));
     for process in engine.tasks.processes.keys().copied().collect::<Vec<_>>() {
         engine.signals.mark(process);
     }
@@ -61,39 +61,39 @@ print(ctypes.CDLL(None).epoll_wait(poll.fileno(), ctypes.create_string_buffer(12
         let next = engine.next_timer().unwrap_or(engine.now());
         engine.advance_to(next);
     }
-    let log = std::fs::read_to_string(folder.path().join("n1/log")).unwrap();
+    let log = std::fs::read_to_string(dir.path().join("n1/log")).unwrap();
     assert!(log.starts_with("0 ") && engine.now() >= Duration::from_secs(5), "{log}");
 }
 
 #[test]
-fn a_loop_that_counts_its_rounds_makes_way_at_the_same_place_in_every_run() {
-    let folder = tempfile::tempdir().unwrap();
+fn a_counting_spin_loop_yields_deterministically() {
+    let dir = tempfile::tempdir().unwrap();
     let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/tests/counted_spin.c");
-    let program = ready_to_run(&source, folder.path());
+    let program = build_command_line(&source, dir.path());
     for _ in 0..3 {
-        assert_eq!(live(1, &Program::new(&program[0]).talks()).printed, "at 199 after some rounds\n");
+        assert_eq!(run_to_exit(1, &Program::new(&program[0]).piped_stdio()).stdout, "at 199 after some rounds\n");
     }
 }
 
 /// Runs one loop of `long_loops.c`. Returns its output, and whether the engine reported a nondeterministic preemption.
 fn run_loop(name: &str, silence: Duration) -> (String, bool) {
-    let folder = tempfile::tempdir().unwrap();
+    let dir = tempfile::tempdir().unwrap();
     let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/tests/long_loops.c");
-    let program = ready_to_run(&source, folder.path());
-    let (_folder, mut engine, node) = single(1);
+    let program = build_command_line(&source, dir.path());
+    let (_dir, mut engine, node) = single_node_engine(1);
     engine.bounds.silence = silence;
     engine.start(node, &Program::new(&program[0]).args([name])).unwrap();
-    let mut reported = false;
+    let mut preemption_reported = false;
     while engine.is_running(node) {
-        reported |= engine.run().unwrap().iter().any(|event| matches!(event, Event::Lacks { .. }));
+        preemption_reported |= engine.run().unwrap().iter().any(|event| matches!(event, Event::Lacks { .. }));
         let next = engine.next_timer().unwrap_or(engine.now());
         engine.advance_to(next);
     }
-    (std::fs::read_to_string(engine.output(node)).unwrap(), reported)
+    (std::fs::read_to_string(engine.output(node)).unwrap(), preemption_reported)
 }
 
 #[test]
-fn a_loop_that_only_another_thread_can_end_makes_way() {
+fn a_loop_that_only_another_thread_can_end_yields() {
     for name in ["register counter", "memory counter", "branching counter"] {
         let outcome = run_loop(name, Bounds::default().silence);
         assert_eq!(outcome, ("stop: 1\n".to_owned(), false), "{name}");

@@ -1,18 +1,18 @@
 //! Calls and instructions that Python has no name for, by way of the C library.
 
-use super::{installed, python, single};
+use super::{find_program, run_python, single_node_engine};
 use crate::{Event, Machine, Program};
 
 /// What the script prints after `libc` is there; the same in two runs.
-fn prints(script: &str, wanted: &str) {
+fn assert_prints(script: &str, expected: &str) {
     let script =
         format!("import ctypes, mmap, os, select, signal, struct, threading, time\nlibc = ctypes.CDLL(None)\n{script}");
-    let life = python(&script);
-    assert!(wanted.is_empty() || life.printed.trim() == wanted, "{}", life.printed);
+    let outcome = run_python(&script);
+    assert!(expected.is_empty() || outcome.stdout.trim() == expected, "{}", outcome.stdout);
 }
 
 #[test]
-fn the_time_stamp_counter_and_the_kernels_random_bytes_repeat() {
+fn rdtsc_and_at_random_are_deterministic() {
     let script = "
 code = mmap.mmap(-1, 4096, prot=mmap.PROT_READ | mmap.PROT_WRITE | mmap.PROT_EXEC)
 code.write(bytes.fromhex('0f31 48c1e220 4809d0 c3'))
@@ -21,11 +21,11 @@ first = counter()
 time.sleep(1)
 libc.getauxval.restype = ctypes.c_void_p
 print(first, counter() > first, ctypes.string_at(libc.getauxval(25), 16))";
-    prints(script, "");
+    assert_prints(script, "");
 }
 
 #[test]
-fn a_timer_rings_on_its_descriptor() {
+fn timerfd_reports_expirations() {
     let script = "
 timer = libc.timerfd_create(1, 0)
 libc.timerfd_settime(timer, 0, struct.pack('4q', 1, 0, 2, 500_000_000), None)
@@ -33,11 +33,11 @@ start = time.monotonic()
 for _ in range(2): print(struct.unpack('q', os.read(timer, 8))[0], round(time.monotonic() - start, 1))
 time.sleep(3.2)
 print(struct.unpack('q', os.read(timer, 8))[0], select.select([timer], [], [], 0)[0])";
-    prints(script, "1 2.5\n1 3.5\n3 []");
+    assert_prints(script, "1 2.5\n1 3.5\n3 []");
 }
 
 #[test]
-fn a_signal_comes_on_its_descriptor() {
+fn signalfd_reports_signals() {
     let script = "
 signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGUSR1, signal.SIGTERM])
 mask = ctypes.c_uint64(1 << signal.SIGUSR1 - 1 | 1 << signal.SIGTERM - 1)
@@ -47,11 +47,11 @@ poll.register(signals, select.EPOLLIN)
 print(poll.poll(1))
 threading.Timer(3, lambda: os.kill(os.getpid(), signal.SIGTERM)).start()
 print(len(poll.poll(10)), struct.unpack('I', os.read(signals, 128)[:4])[0], poll.poll(1))";
-    prints(script, "[]\n1 15 []");
+    assert_prints(script, "[]\n1 15 []");
 }
 
 #[test]
-fn of_two_threads_that_wait_for_one_pipe_one_gets_what_comes() {
+fn each_pipe_write_goes_to_one_of_two_readers() {
     let script = "
 reader, writer = os.pipe()
 def read(): print(os.read(reader, 1), flush=True)
@@ -61,11 +61,11 @@ for byte in b'a', b'b':
     time.sleep(1)
     os.write(writer, byte)
 for thread in threads: thread.join()";
-    prints(script, "b'a'\nb'b'");
+    assert_prints(script, "b'a'\nb'b'");
 }
 
 #[test]
-fn a_thread_that_yields_until_another_is_done_lets_it_run() {
+fn sched_yield_loop_lets_another_thread_run() {
     let script = "
 done = []
 def work():
@@ -74,11 +74,11 @@ def work():
 threading.Thread(target=work).start()
 while not done: os.sched_yield()
 print('done')";
-    prints(script, "done");
+    assert_prints(script, "done");
 }
 
 #[test]
-fn processes_wait_for_one_another_by_shared_memory() {
+fn processes_synchronize_through_shared_memory() {
     let script = "
 import multiprocessing
 multiprocessing.set_start_method('fork')
@@ -91,7 +91,7 @@ child.start()
 time.sleep(1)
 semaphore.release()
 print(queue.get() == child.pid, child.join(), child.exitcode)";
-    prints(script, "True None 0");
+    assert_prints(script, "True None 0");
 }
 
 #[test]
@@ -99,12 +99,12 @@ fn a_program_has_no_terminal_even_where_its_caller_has_one() {
     let script = "
 try: open('/dev/tty')
 except OSError as error: print(error.strerror, os.isatty(0))";
-    prints(script, "No such device or address False");
+    assert_prints(script, "No such device or address False");
 }
 
 #[test]
-fn files_look_the_same_in_another_folder_on_another_disk() {
-    let python = super::installed("python3");
+fn file_metadata_is_independent_of_the_host_directory() {
+    let python = super::find_program("python3");
     let script = "
 import os, tempfile
 os.makedirs('folder/inner')
@@ -116,9 +116,9 @@ for folder in '.', 'folder', '..', '/tmp', '/dev/shm', '/proc/self/fd':
         if os.path.lexists(f'{folder}/{name}'): print(name, os.lstat(f'{folder}/{name}'), os.path.realpath(f'{folder}/{name}'))
 print(os.stat('..'), os.fstat(os.pipe()[0]), os.readlink('/proc/self/fd/3'), open('/proc/mounts').read())";
     let program = crate::Program::new(python).args(["-c", script]);
-    let seen = ["/tmp", "/dev/shm", "/var/tmp"].map(|folder| {
-        let folder = tempfile::tempdir_in(folder).unwrap();
-        let mut engine = crate::Engine::new(1, folder.path(), crate::Bounds::default()).unwrap();
+    let logs = ["/tmp", "/dev/shm", "/var/tmp"].map(|dir| {
+        let dir = tempfile::tempdir_in(dir).unwrap();
+        let mut engine = crate::Engine::new(1, dir.path(), crate::Bounds::default()).unwrap();
         let node = engine.add_node(crate::Machine { name: "n1".into(), address: [10, 0, 0, 1].into() }).unwrap();
         engine.start(node, &program).unwrap();
         while engine.is_running(node) {
@@ -126,44 +126,44 @@ print(os.stat('..'), os.fstat(os.pipe()[0]), os.readlink('/proc/self/fd/3'), ope
             let next = engine.next_timer().unwrap_or_default();
             engine.advance_to(next);
         }
-        std::fs::read_to_string(engine.folder(node).join("log")).unwrap()
+        std::fs::read_to_string(engine.node_dir(node).join("log")).unwrap()
     });
-    assert!(seen[0].contains("/node/folder/inner") && !seen[0].contains("Traceback"), "{}", seen[0]);
-    for other in &seen[1..] {
-        let differ = seen[0].lines().zip(other.lines()).find(|(one, other)| one != other);
-        assert!(seen[0] == *other, "{differ:?}");
+    assert!(logs[0].contains("/node/folder/inner") && !logs[0].contains("Traceback"), "{}", logs[0]);
+    for other in &logs[1..] {
+        let first_difference = logs[0].lines().zip(other.lines()).find(|(line, other)| line != other);
+        assert!(logs[0] == *other, "{first_difference:?}");
     }
 }
 
 #[test]
-fn programs_have_no_descriptors_of_their_callers() {
-    let open = std::fs::File::open("/dev/null").unwrap();
-    let _inherited = nix::unistd::dup(&open).unwrap();
-    prints("print(sorted(os.listdir('/proc/self/fd')))", "['0', '1', '2', '3']");
+fn programs_do_not_inherit_the_callers_descriptors() {
+    let file = std::fs::File::open("/dev/null").unwrap();
+    let _inherited = nix::unistd::dup(&file).unwrap();
+    assert_prints("print(sorted(os.listdir('/proc/self/fd')))", "['0', '1', '2', '3']");
 }
 
 #[test]
-fn shared_memory_of_one_key_is_anothers_on_another_machine_and_in_another_cluster() {
-    let python = installed("python3");
+fn shared_memory_keys_are_private_to_each_node_and_cluster() {
+    let python = find_program("python3");
     // PostgreSQL takes the inode of its folder, which is the same in every run: IPC_CREAT, IPC_EXCL, for its user alone.
     let script = "import ctypes, time; print(ctypes.CDLL(None).shmget(7, 100, 0o3600), flush=True); time.sleep(9)";
-    let program = Program::new(python).args(["-c", script]).talks();
-    let both = [single(1), single(2)].map(|(folder, mut engine, first)| {
+    let program = Program::new(python).args(["-c", script]).piped_stdio();
+    let clusters = [single_node_engine(1), single_node_engine(2)].map(|(dir, mut engine, first)| {
         let second = engine.add_node(Machine { name: "n2".into(), address: [10, 0, 0, 2].into() }).unwrap();
-        let seen = [first, second].map(|node| {
+        let outputs = [first, second].map(|node| {
             engine.start(node, &program).unwrap();
             let mut events = engine.run().unwrap().into_iter();
             events.find_map(|event| if let Event::Printed { bytes, .. } = event { Some(bytes) } else { None })
         });
-        (seen, folder, engine)
+        (outputs, dir, engine)
     });
-    for (seen, ..) in both {
-        assert_eq!(seen, [Some(b"0\n".to_vec()), Some(b"0\n".to_vec())]);
+    for (outputs, ..) in clusters {
+        assert_eq!(outputs, [Some(b"0\n".to_vec()), Some(b"0\n".to_vec())]);
     }
 }
 
 #[test]
-fn the_standard_library_of_cpp_draws_the_numbers_of_the_seed() {
+fn cpp_random_device_is_deterministic() {
     let script = r#"
 import ctypes
 class Text(ctypes.Structure):
@@ -176,7 +176,7 @@ library["_ZNSt13random_device7_M_initERKNSt7__cxx1112basic_stringIcSt11char_trai
 draw = library["_ZNSt13random_device9_M_getvalEv"]
 draw.restype, draw.argtypes = ctypes.c_uint, [ctypes.c_void_p]
 print(*(draw(device) for _ in range(4)))"#;
-    let life = python(script);
-    let drawn: std::collections::BTreeSet<&str> = life.printed.split_whitespace().collect();
-    assert_eq!(drawn.len(), 4, "{}", life.printed);
+    let outcome = run_python(script);
+    let distinct_values: std::collections::BTreeSet<&str> = outcome.stdout.split_whitespace().collect();
+    assert_eq!(distinct_values.len(), 4, "{}", outcome.stdout);
 }

@@ -2,47 +2,47 @@
 
 use std::time::{Duration, Instant};
 
-use super::{installed, single};
+use super::{find_program, single_node_engine};
 use crate::{Event, Program};
 
 /// What a program printed, when it ended, the run's digest, and how often it stopped for `read`.
-fn seen(program: &Program, always_looks: bool) -> (String, Duration, u64, u64) {
-    let (_folder, mut engine, node) = single(1);
-    engine.always_looks = always_looks;
+fn run_program(program: &Program, trace_all_calls: bool) -> (String, Duration, u64, u64) {
+    let (_dir, mut engine, node) = single_node_engine(1);
+    engine.direct_calls_disabled = trace_all_calls;
     engine.start(node, program).unwrap();
-    let mut printed = Vec::new();
-    let started = Instant::now();
+    let mut output = Vec::new();
+    let start_time = Instant::now();
     loop {
         for event in engine.run().unwrap() {
             match event {
-                Event::Printed { bytes, .. } => printed.extend(bytes),
+                Event::Printed { bytes, .. } => output.extend(bytes),
                 Event::Exited { status, .. } => {
-                    let printed = String::from_utf8(printed).unwrap();
-                    assert_eq!(status, 0, "{printed}");
+                    let output = String::from_utf8(output).unwrap();
+                    assert_eq!(status, 0, "{output}");
                     let reads = engine.take_calls(node).into_iter().find(|&(name, _)| name == "read");
-                    return (printed, engine.now(), engine.digest(), reads.map_or(0, |(_, count)| count));
+                    return (output, engine.now(), engine.digest(), reads.map_or(0, |(_, count)| count));
                 }
                 _ => {}
             }
         }
-        assert!(started.elapsed() < Duration::from_mins(2), "the program must exit within two minutes");
+        assert!(start_time.elapsed() < Duration::from_mins(2), "the program must exit within two minutes");
         engine.advance_to(engine.next_timer().expect("a running program has a pending timer"));
     }
 }
 
 /// Runs a script both ways.
 #[track_caller]
-fn same_both_ways(script: &str) {
-    let python = installed("python3");
-    let program = Program::new(python).args(["-c", script]).talks();
-    let (direct, looked_at) = (seen(&program, false), seen(&program, true));
-    assert_eq!((&direct.0, direct.1, direct.2), (&looked_at.0, looked_at.1, looked_at.2));
-    assert!(direct.3 * 2 < looked_at.3, "{} of {} reads stopped", direct.3, looked_at.3);
+fn assert_same_with_direct_calls(script: &str) {
+    let python = find_program("python3");
+    let program = Program::new(python).args(["-c", script]).piped_stdio();
+    let (direct, traced) = (run_program(&program, false), run_program(&program, true));
+    assert_eq!((&direct.0, direct.1, direct.2), (&traced.0, traced.1, traced.2));
+    assert!(direct.3 * 2 < traced.3, "{} of {} reads stopped", direct.3, traced.3);
 }
 
 #[test]
-fn threads_of_one_process_take_turns_at_the_same_calls() {
-    same_both_ways(
+fn threads_are_preempted_at_the_same_calls() {
+    assert_same_with_direct_calls(
         "
 import os, threading, time
 ends = [os.pipe2(os.O_NONBLOCK) for _ in range(3)]
@@ -61,9 +61,9 @@ print(''.join(seen))",
 }
 
 #[test]
-fn numbers_of_closed_files_are_used_again() {
+fn handles_reused_descriptor_numbers() {
     // A pipe that nobody writes to would hold its reader in the kernel if it were taken for the file.
-    same_both_ways(
+    assert_same_with_direct_calls(
         "
 import os, threading
 for count in range(300):
@@ -81,8 +81,8 @@ for count in range(300):
 }
 
 #[test]
-fn who_looks_for_input_in_a_loop_sees_time_pass() {
-    same_both_ways(
+fn time_advances_in_a_polling_loop() {
+    assert_same_with_direct_calls(
         "
 import os, select, signal, socket, threading, time
 ours, theirs = socket.socketpair()
@@ -106,8 +106,8 @@ print(found, len(handled))",
 }
 
 #[test]
-fn threads_and_children_know_their_own_numbers() {
-    same_both_ways(
+fn threads_and_children_see_their_own_ids() {
+    assert_same_with_direct_calls(
         "
 import os, threading, time
 def tells(name):

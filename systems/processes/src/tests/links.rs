@@ -3,7 +3,7 @@
 use std::net::Ipv4Addr;
 use std::time::Duration;
 
-use super::installed;
+use super::find_program;
 use crate::{Bounds, Engine, Network, NodeId, Program};
 
 const HOSTS: [Ipv4Addr; 2] = [Ipv4Addr::new(10, 0, 0, 1), Ipv4Addr::new(10, 0, 0, 2)];
@@ -21,12 +21,12 @@ fn kill(engine: &mut Engine, node: NodeId) {
 
 /// What the second of two machines, `a` and `b`, prints while the link is cut from the first second to the second one, and what befalls
 /// `a` then; the same in two runs. Each second of a script is one of the cluster's.
-fn seen_by_b(scripts: [&str; 2], cut: [u64; 2], fault: Option<(u64, Fault)>) -> String {
-    let python = installed("python3");
+fn run_and_read_log_of_b(scripts: [&str; 2], partition_secs: [u64; 2], fault: Option<(u64, Fault)>) -> String {
+    let python = find_program("python3");
     let run = || {
-        let folder = tempfile::tempdir().unwrap();
-        let mut network = Network::new(Engine::new(1, folder.path(), Bounds::default()).unwrap(), 1);
-        network.cut([HOSTS[0]], Duration::from_secs(cut[0]), Duration::from_secs(cut[1]));
+        let dir = tempfile::tempdir().unwrap();
+        let mut network = Network::new(Engine::new(1, dir.path(), Bounds::default()).unwrap(), 1);
+        network.partition([HOSTS[0]], Duration::from_secs(partition_secs[0]), Duration::from_secs(partition_secs[1]));
         let mut nodes = Vec::new();
         for ((name, address), script) in ["a", "b"].into_iter().zip(HOSTS).zip(scripts) {
             let node = network.add_node(name, address).unwrap();
@@ -34,12 +34,12 @@ fn seen_by_b(scripts: [&str; 2], cut: [u64; 2], fault: Option<(u64, Fault)>) -> 
             network.engine.start(node, &Program::new(&python).args(["-u", "-c", &script])).unwrap();
             nodes.push(node);
         }
-        if let Some((at, fault)) = fault {
-            while network.next(Duration::from_secs(at)).unwrap().is_some() {}
+        if let Some((fault_secs, fault)) = fault {
+            while network.next(Duration::from_secs(fault_secs)).unwrap().is_some() {}
             fault(&mut network.engine, nodes[0]);
         }
         while network.next(Duration::from_mins(30)).unwrap().is_some() {}
-        (std::fs::read_to_string(folder.path().join("b/log")).unwrap(), network.engine.digest())
+        (std::fs::read_to_string(dir.path().join("b/log")).unwrap(), network.engine.digest())
     };
     let first = run();
     assert_eq!(first, run());
@@ -57,67 +57,67 @@ def tries(what, action, *arguments):
     if isinstance(result, socket.socket): result = 'connected'
     print(what, result, 'after', round(time.monotonic() - began), 's')";
 
-const LISTENS: &str = "
+const LISTENER_SCRIPT: &str = "
 server = socket.create_server(('0.0.0.0', 80))
 at(10000)";
 
 /// It answers all that it hears.
-const ECHOES: &str = "
+const ECHO_SCRIPT: &str = "
 peer, _ = socket.create_server(('0.0.0.0', 80)).accept()
 while text := peer.recv(1000): peer.sendall(text)
 peer.close()
 at(10000)";
 
 #[test]
-fn a_connect_waits_through_a_cut_and_gives_up_after_two_minutes() {
-    let connects = "
+fn connect_retries_during_a_partition_and_times_out_after_two_minutes() {
+    let client_script = "
 at(10); tries('a long cut:', socket.create_connection, ('a', 80))
 at(290); tries('its end:', socket.create_connection, ('a', 80))
 at(400); tries('no cut:', socket.create_connection, ('a', 80))";
-    let log = seen_by_b([LISTENS, connects], [5, 300], None);
+    let log = run_and_read_log_of_b([LISTENER_SCRIPT, client_script], [5, 300], None);
     assert_eq!(log, "a long cut: ETIMEDOUT after 127 s\nits end: connected after 15 s\nno cut: connected after 0 s\n");
 }
 
 #[test]
-fn what_is_sent_in_a_cut_arrives_after_it_unless_that_is_too_late() {
-    let sends = "
+fn data_sent_during_a_partition_arrives_later_or_times_out() {
+    let client_script = "
 peer = socket.create_connection(('a', 80))
 at(10); peer.sendall(b'hello'); tries('a short cut:', peer.recv, 10)
 at(500); tries('still there:', peer.send, b'again'); tries('', peer.recv, 10)";
-    let log = seen_by_b([ECHOES, &format!("at(1)\n{sends}")], [5, 20], None);
+    let log = run_and_read_log_of_b([ECHO_SCRIPT, &format!("at(1)\n{client_script}")], [5, 20], None);
     assert_eq!(log, "a short cut: b'hello' after 13 s\nstill there: 5 after 0 s\n b'again' after 0 s\n");
-    let log = seen_by_b([ECHOES, &format!("at(1)\n{sends}")], [5, 1700], None);
+    let log = run_and_read_log_of_b([ECHO_SCRIPT, &format!("at(1)\n{client_script}")], [5, 1700], None);
     assert!(log.starts_with("a short cut: ETIMEDOUT after 925 s\n"), "{log}");
 }
 
 #[test]
-fn what_is_sent_while_a_retransmission_is_under_way_arrives_too() {
-    let sends = "
+fn data_sent_during_a_retransmission_arrives() {
+    let client_script = "
 at(1); peer = socket.create_connection(('a', 80), 60)
 at(5.9); peer.sendall(b'.')
 for step in range(99): at(6.095 + step / 10000); peer.sendall(b'.')
 at(10); print(len(peer.recv(1000)))";
-    let log = seen_by_b([ECHOES, sends], [5, 6], None);
+    let log = run_and_read_log_of_b([ECHO_SCRIPT, client_script], [5, 6], None);
     assert_eq!(log, "100\n");
 }
 
 #[test]
-fn the_end_of_a_process_is_heard_and_a_loss_of_power_is_not() {
-    let hears = "
+fn peers_notice_a_crash_but_not_a_power_loss() {
+    let client_script = "
 at(1)
 peer = socket.create_connection(('a', 80))
 tries('the connection:', peer.recv, 10)
 tries('a new one:', socket.create_connection, ('a', 80), 4)";
-    let log = seen_by_b([ECHOES, hears], [0, 0], Some((10, kill)));
+    let log = run_and_read_log_of_b([ECHO_SCRIPT, client_script], [0, 0], Some((10, kill)));
     assert_eq!(log, "the connection: b'' after 9 s\na new one: ECONNREFUSED after 0 s\n");
-    let waits = format!("socket.setdefaulttimeout(100)\n{hears}");
-    let log = seen_by_b([ECHOES, &waits], [0, 0], Some((10, lose_power)));
+    let script_with_timeout = format!("socket.setdefaulttimeout(100)\n{client_script}");
+    let log = run_and_read_log_of_b([ECHO_SCRIPT, &script_with_timeout], [0, 0], Some((10, lose_power)));
     assert_eq!(log, "the connection: TimeoutError after 100 s\na new one: TimeoutError after 4 s\n");
 }
 
 #[test]
-fn who_wants_to_learn_early_that_a_machine_is_gone_does() {
-    let sets = "
+fn user_timeout_and_keepalive_detect_a_dead_peer() {
+    let client_script = "
 at(1)
 peers = [socket.create_connection(('a', 80)) for _ in range(2)]
 TCP = socket.IPPROTO_TCP
@@ -128,22 +128,22 @@ for option, value in (socket.TCP_KEEPIDLE, 20), (socket.TCP_KEEPINTVL, 5), (sock
 at(11)
 tries('sends:', peers[0].send, b'x'); tries('hears:', peers[0].recv, 1); tries('told once:', peers[0].recv, 1)
 tries('idle:', peers[1].recv, 1)";
-    let log = seen_by_b([LISTENS, sets], [0, 0], Some((10, lose_power)));
-    let wanted = "sends: 1 after 0 s\nhears: ETIMEDOUT after 7 s\ntold once: b'' after 0 s\nidle: ETIMEDOUT after ";
-    assert!(log.starts_with(wanted), "{log}");
-    let seconds: u32 = log[wanted.len()..].split(' ').next().unwrap().parse().unwrap();
+    let log = run_and_read_log_of_b([LISTENER_SCRIPT, client_script], [0, 0], Some((10, lose_power)));
+    let expected = "sends: 1 after 0 s\nhears: ETIMEDOUT after 7 s\ntold once: b'' after 0 s\nidle: ETIMEDOUT after ";
+    assert!(log.starts_with(expected), "{log}");
+    let seconds: u32 = log[expected.len()..].split(' ').next().unwrap().parse().unwrap();
     assert!((22..=32).contains(&seconds), "{log}");
 }
 
 #[test]
-fn datagrams_cross_the_network_and_a_cut_takes_them() {
-    let answers = "
+fn datagrams_are_delivered_except_during_a_partition() {
+    let server_script = "
 end = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
 end.bind(('', 53))
 while True:
     text, sender = end.recvfrom(100)
     end.sendto(text.upper(), sender)";
-    let asks = "
+    let client_script = "
 end = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
 end.settimeout(3)
 at(1)
@@ -151,10 +151,10 @@ for text in b'one', b'two': end.sendto(text, ('a', 53))
 tries('both:', lambda: sorted(end.recvfrom(100) for _ in range(2)))
 at(10); end.sendto(b'lost', ('a', 53)); tries('in a cut:', end.recv, 100)
 at(30); end.connect(('a', 54)); end.send(b'nobody'); tries('nobody there:', end.recv, 100)";
-    let log = seen_by_b([answers, asks], [5, 20], None);
-    let wanted = "both: [(b'ONE', ('10.0.0.1', 53)), (b'TWO', ('10.0.0.1', 53))] after 0 s
+    let log = run_and_read_log_of_b([server_script, client_script], [5, 20], None);
+    let expected = "both: [(b'ONE', ('10.0.0.1', 53)), (b'TWO', ('10.0.0.1', 53))] after 0 s
 in a cut: TimeoutError after 3 s
 nobody there: ECONNREFUSED after 0 s
 ";
-    assert_eq!(log, wanted);
+    assert_eq!(log, expected);
 }

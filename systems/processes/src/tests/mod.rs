@@ -13,7 +13,7 @@ mod redis;
 mod servers;
 mod sockets;
 mod starts;
-mod talk;
+mod stdio;
 mod threads;
 mod time;
 
@@ -26,43 +26,43 @@ use crate::{Bounds, Engine, Event, Machine, NodeId, Program};
 
 /// Returns the path of a program. Panics with an installation hint if the program is missing.
 #[track_caller]
-fn installed(name: &str) -> PathBuf {
-    let folders = ["/usr/bin", "/usr/local/bin", "/bin", "/usr/lib/postgresql/15/bin"];
-    let found = folders.iter().map(|folder| PathBuf::from(folder).join(name)).find(|path| path.exists());
-    found.unwrap_or_else(|| panic!("this test needs `{name}` in one of {folders:?}; install it with `.ci/install`"))
+fn find_program(name: &str) -> PathBuf {
+    let dirs = ["/usr/bin", "/usr/local/bin", "/bin", "/usr/lib/postgresql/15/bin"];
+    let program_path = dirs.iter().map(|dir| PathBuf::from(dir).join(name)).find(|path| path.exists());
+    program_path.unwrap_or_else(|| panic!("this test needs `{name}` in one of {dirs:?}; install it with `.ci/install`"))
 }
 
 /// An engine with one node.
-fn single(seed: u64) -> (TempDir, Engine, NodeId) {
-    let folder = tempfile::tempdir().unwrap();
-    let mut engine = Engine::new(seed, folder.path(), Bounds::default()).unwrap();
+fn single_node_engine(seed: u64) -> (TempDir, Engine, NodeId) {
+    let dir = tempfile::tempdir().unwrap();
+    let mut engine = Engine::new(seed, dir.path(), Bounds::default()).unwrap();
     let node = engine.add_node(Machine { name: "n1".into(), address: [10, 0, 0, 1].into() }).unwrap();
-    (folder, engine, node)
+    (dir, engine, node)
 }
 
 /// What one program did until it ended: what it printed and logged, its status, and the time.
 #[derive(Debug, PartialEq)]
-struct Life {
-    printed: String,
+struct ProgramOutcome {
+    stdout: String,
     log: String,
     status: i32,
-    end: Duration,
+    exit_time: Duration,
     digest: u64,
 }
 
 /// Runs a program that needs no network to its end.
-fn live(seed: u64, program: &Program) -> Life {
-    let (_folder, mut engine, node) = single(seed);
+fn run_to_exit(seed: u64, program: &Program) -> ProgramOutcome {
+    let (_dir, mut engine, node) = single_node_engine(seed);
     engine.start(node, program).unwrap();
-    let mut printed = Vec::new();
+    let mut stdout = Vec::new();
     loop {
         for event in engine.run().unwrap() {
             match event {
-                Event::Printed { bytes, .. } => printed.extend(bytes),
+                Event::Printed { bytes, .. } => stdout.extend(bytes),
                 Event::Exited { status, .. } => {
-                    let log = std::fs::read_to_string(engine.folder(node).join("log")).unwrap();
-                    let printed = String::from_utf8(printed).unwrap();
-                    return Life { printed, log, status, end: engine.now(), digest: engine.digest() };
+                    let log = std::fs::read_to_string(engine.node_dir(node).join("log")).unwrap();
+                    let stdout = String::from_utf8(stdout).unwrap();
+                    return ProgramOutcome { stdout, log, status, exit_time: engine.now(), digest: engine.digest() };
                 }
                 _ => {}
             }
@@ -73,11 +73,11 @@ fn live(seed: u64, program: &Program) -> Life {
 }
 
 /// What a Python script prints in two runs of one seed, which must be equal.
-fn python(script: &str) -> Life {
-    let python = installed("python3");
-    let program = Program::new(python).args(["-c", script]).talks();
-    let life = live(1, &program);
-    assert_eq!(life, live(1, &program));
-    assert_eq!((life.status, &*life.log), (0, ""));
-    life
+fn run_python(script: &str) -> ProgramOutcome {
+    let python = find_program("python3");
+    let program = Program::new(python).args(["-c", script]).piped_stdio();
+    let outcome = run_to_exit(1, &program);
+    assert_eq!(outcome, run_to_exit(1, &program));
+    assert_eq!((outcome.status, &*outcome.log), (0, ""));
+    outcome
 }

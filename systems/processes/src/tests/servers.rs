@@ -3,22 +3,22 @@
 use std::fs;
 use std::time::Duration;
 
-use super::installed;
+use super::find_program;
 use crate::{Bounds, Engine, Network, Program};
 
 /// What shell scripts log on nodes of these names, in so many seconds; the same in two runs.
-fn logs(seconds: u64, scripts: &[(&str, String)]) -> Vec<String> {
+fn run_scripts(seconds: u64, scripts: &[(&str, String)]) -> Vec<String> {
     let run = || {
-        let folder = tempfile::tempdir().unwrap();
-        let mut network = Network::new(Engine::new(1, folder.path(), Bounds::default()).unwrap(), 1);
+        let dir = tempfile::tempdir().unwrap();
+        let mut network = Network::new(Engine::new(1, dir.path(), Bounds::default()).unwrap(), 1);
         for (host, (name, script)) in (1..).zip(scripts) {
             let node = network.add_node(name, [10, 0, 0, host]).unwrap();
             network.engine.start(node, &Program::new("/bin/sh").args(["-ec", script])).unwrap();
         }
         while network.next(Duration::from_secs(seconds)).unwrap().is_some() {}
-        let logs = scripts.iter().map(|(name, _)| fs::read_to_string(folder.path().join(name).join("log")).unwrap());
+        let logs = scripts.iter().map(|(name, _)| fs::read_to_string(dir.path().join(name).join("log")).unwrap());
         // OpenSSL's random numbers depend on addresses, and PostgreSQL sends some.
-        (logs.collect::<Vec<_>>(), Engine::fixes_addresses().then(|| network.engine.digest()))
+        (logs.collect::<Vec<_>>(), Engine::can_disable_aslr().then(|| network.engine.digest()))
     };
     let first = run();
     assert_eq!(first, run());
@@ -26,33 +26,33 @@ fn logs(seconds: u64, scripts: &[(&str, String)]) -> Vec<String> {
 }
 
 #[test]
-fn postgres_serves_its_benchmark() {
-    let postgres = installed("postgres").canonicalize().unwrap();
-    let programs = postgres.parent().unwrap().display();
+fn postgres_completes_pgbench() {
+    let postgres = find_program("postgres").canonicalize().unwrap();
+    let bin_dir = postgres.parent().unwrap().display();
     let server = format!(
-        "{programs}/initdb -D data -U user --no-locale > /dev/null
+        "{bin_dir}/initdb -D data -U user --no-locale > /dev/null
         echo 'host all all all trust' >> data/pg_hba.conf
-        exec {programs}/postgres -D data -c listen_addresses='*' -c unix_socket_directories=''"
+        exec {bin_dir}/postgres -D data -c listen_addresses='*' -c unix_socket_directories=''"
     );
     let client = format!(
         "sleep 10
-        {programs}/pgbench -i -q -h db -U user postgres
-        {programs}/pgbench -h db -U user -c 6 -t 50 postgres"
+        {bin_dir}/pgbench -i -q -h db -U user postgres
+        {bin_dir}/pgbench -h db -U user -c 6 -t 50 postgres"
     );
-    let logs = logs(100, &[("db", server), ("client", client)]);
+    let logs = run_scripts(100, &[("db", server), ("client", client)]);
     assert!(logs[1].contains("number of transactions actually processed: 300/300"), "{logs:?}");
 }
 
 #[test]
-fn three_etcd_elect_a_leader_and_keep_what_they_took() {
-    installed("etcd");
-    installed("python3");
+fn three_etcd_nodes_elect_a_leader_and_replicate_writes() {
+    find_program("etcd");
+    find_program("python3");
     let member = |host: u8| {
-        let own = format!("http://10.0.0.{host}");
-        let all = "e1=http://10.0.0.1:2380,e2=http://10.0.0.2:2380,e3=http://10.0.0.3:2380";
+        let member_url = format!("http://10.0.0.{host}");
+        let initial_cluster = "e1=http://10.0.0.1:2380,e2=http://10.0.0.2:2380,e3=http://10.0.0.3:2380";
         format!(
-            "exec /usr/bin/etcd --name e{host} --data-dir data --initial-cluster {all} --initial-advertise-peer-urls {own}:2380 \
-             --listen-peer-urls {own}:2380 --listen-client-urls {own}:2379 --advertise-client-urls {own}:2379"
+            "exec /usr/bin/etcd --name e{host} --data-dir data --initial-cluster {initial_cluster} --initial-advertise-peer-urls {member_url}:2380 \
+             --listen-peer-urls {member_url}:2380 --listen-client-urls {member_url}:2379 --advertise-client-urls {member_url}:2379"
         )
     };
     let client = "exec /usr/bin/python3 -u -c '
@@ -64,6 +64,7 @@ time.sleep(10)
 for number in range(100): ask(number % 3 + 1, \"put\", key=\"k\", value=str(number))
 print(*(base64.b64decode(ask(host, \"range\", key=\"k\")[\"kvs\"][0][\"value\"]).decode() for host in (1, 2, 3)))
 '";
-    let logs = logs(20, &[("e1", member(1)), ("e2", member(2)), ("e3", member(3)), ("client", client.to_owned())]);
+    let logs =
+        run_scripts(20, &[("e1", member(1)), ("e2", member(2)), ("e3", member(3)), ("client", client.to_owned())]);
     assert_eq!(logs[3], "99 99 99\n", "{logs:?}");
 }

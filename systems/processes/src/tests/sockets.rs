@@ -2,35 +2,35 @@
 
 use std::time::Duration;
 
-use super::installed;
-use crate::{Bounds, Engine, Happening, Network, Program};
+use super::find_program;
+use crate::{Bounds, Engine, Network, NetworkEvent, Program};
 
 /// What the scripts print, one on each of the nodes `a`, `b` …, and all that happened; the same in two runs.
-fn talk(scripts: &[&str]) -> (Vec<String>, Vec<Happening>) {
-    let python = installed("python3");
+fn run_scripts(scripts: &[&str]) -> (Vec<String>, Vec<NetworkEvent>) {
+    let python = find_program("python3");
     let run = || {
-        let folder = tempfile::tempdir().unwrap();
-        let mut network = Network::new(Engine::new(1, folder.path(), Bounds::default()).unwrap(), 1);
+        let dir = tempfile::tempdir().unwrap();
+        let mut network = Network::new(Engine::new(1, dir.path(), Bounds::default()).unwrap(), 1);
         for (host, script) in (1..).zip(scripts) {
             let name = char::from(b'a' + host - 1).to_string();
             let node = network.add_node(&name, [10, 0, 0, host]).unwrap();
             network.engine.start(node, &Program::new(&python).args(["-u", "-c", script])).unwrap();
         }
-        let mut seen = Vec::new();
-        while let Some(happening) = network.next(Duration::from_mins(5)).unwrap() {
-            seen.push(happening);
+        let mut events = Vec::new();
+        while let Some(event) = network.next(Duration::from_mins(5)).unwrap() {
+            events.push(event);
         }
         let logs = ["a", "b", "c"].iter().take(scripts.len());
         let logs =
-            logs.map(|name| std::fs::read_to_string(folder.path().join(name).join("log")).unwrap()).collect::<Vec<_>>();
-        (logs, seen, network.engine.digest())
+            logs.map(|name| std::fs::read_to_string(dir.path().join(name).join("log")).unwrap()).collect::<Vec<_>>();
+        (logs, events, network.engine.digest())
     };
     let first = run();
     assert_eq!(first, run());
     (first.0, first.1)
 }
 
-const SERVER: &str = "
+const SERVER_SCRIPT: &str = "
 import socket
 server = socket.create_server(('0.0.0.0', 80))
 for _ in range(2):
@@ -42,7 +42,7 @@ for _ in range(2):
     peer.close()";
 
 #[test]
-fn bytes_go_both_ways_after_a_half_is_closed() {
+fn a_half_closed_connection_still_receives() {
     let client = "
 import socket, time
 time.sleep(1)
@@ -53,13 +53,13 @@ for size in 10, 1_000_000:
     data = b''
     while part := peer.recv(100000): data += part
     print(len(data), data[:1], peer.getpeername(), peer.getsockname()[0])";
-    let (logs, _) = talk(&[SERVER, client]);
+    let (logs, _) = run_scripts(&[SERVER_SCRIPT, client]);
     assert_eq!(logs[0], "10 10.0.0.2 ('10.0.0.1', 80)\n1000000 10.0.0.2 ('10.0.0.1', 80)\n");
     assert_eq!(logs[1], "10 b'x' ('10.0.0.1', 80) 10.0.0.2\n1000000 b'x' ('10.0.0.1', 80) 10.0.0.2\n");
 }
 
 #[test]
-fn a_program_reaches_itself_and_nobody_outside() {
+fn a_program_reaches_localhost_but_not_external_hosts() {
     let script = "
 import socket, threading
 def client():
@@ -73,15 +73,15 @@ thread.join()
 for address in ('localhost', 81), ('10.0.0.9', 80), ('192.0.2.1', 443):
     try: socket.create_connection(address)
     except OSError as error: print(error)";
-    let (logs, seen) = talk(&[script]);
-    let wanted = "b'hello' 127.0.0.1\n[Errno 111] Connection refused\n[Errno 113] No route to host\n[Errno 113] No route to host\n";
-    assert_eq!(logs[0], wanted);
-    let outside = seen.iter().filter(|happening| matches!(happening, Happening::Unreachable(..)));
-    assert_eq!(outside.count(), 2);
+    let (logs, events) = run_scripts(&[script]);
+    let expected = "b'hello' 127.0.0.1\n[Errno 111] Connection refused\n[Errno 113] No route to host\n[Errno 113] No route to host\n";
+    assert_eq!(logs[0], expected);
+    let unreachable_events = events.iter().filter(|event| matches!(event, NetworkEvent::Unreachable(..)));
+    assert_eq!(unreachable_events.count(), 2);
 }
 
 #[test]
-fn a_connection_that_breaks_is_reset() {
+fn closing_with_unread_data_resets_the_connection() {
     let server = "
 import socket, time
 peer = socket.create_server(('0.0.0.0', 80)).accept()[0]
@@ -95,12 +95,12 @@ peer = socket.create_connection(('a', 80))
 peer.send(b'hello')
 try: print(peer.recv(10))
 except OSError as error: print(error)";
-    let (logs, _) = talk(&[server, client]);
+    let (logs, _) = run_scripts(&[server, client]);
     assert_eq!(logs[1], "[Errno 104] Connection reset by peer\n");
 }
 
 #[test]
-fn who_sends_waits_for_who_reads() {
+fn a_slow_reader_blocks_the_sender() {
     let server = "
 import socket, time
 peer = socket.create_server(('0.0.0.0', 80)).accept()[0]
@@ -119,7 +119,7 @@ try:
 except TimeoutError: print(4 << 20 < count < 5 << 20, count)
 peer.settimeout(None)
 peer.sendall(bytes((9 << 20) - count))";
-    let (logs, _) = talk(&[server, client]);
+    let (logs, _) = run_scripts(&[server, client]);
     assert_eq!(logs[0], "9437184\n");
     assert!(logs[1].starts_with("True"), "{logs:?}");
 }
@@ -147,7 +147,7 @@ print(get(0))
 time.sleep(30)
 try: get(0)
 except OSError as error: print(error)";
-    let (logs, _) = talk(&[server, client]);
+    let (logs, _) = run_scripts(&[server, client]);
     assert_eq!(logs[0], "");
     assert_eq!(
         logs[1],
@@ -156,7 +156,7 @@ except OSError as error: print(error)";
 }
 
 #[test]
-fn a_receive_time_out_is_kept() {
+fn recv_honors_so_rcvtimeo() {
     let script = "
 import socket, struct, time
 server = socket.create_server(('127.0.0.1', 80))
@@ -165,13 +165,13 @@ peer.setsockopt(socket.SOL_SOCKET, socket.SO_RCVTIMEO, struct.pack('ll', 3, 0))
 start = time.monotonic()
 try: peer.recv(1)
 except OSError as error: print(error, round(time.monotonic() - start))";
-    let (logs, _) = talk(&[script]);
+    let (logs, _) = run_scripts(&[script]);
     assert_eq!(logs[0], "[Errno 11] Resource temporarily unavailable 3\n");
 }
 
 /// Not every machine that runs the tests has IPv6, so that it can't say what is right.
 #[test]
-fn a_listener_of_ipv6_serves_ipv4_too_unless_it_says_otherwise() {
+fn an_ipv6_listener_accepts_ipv4_unless_v6only_is_set() {
     let script = "
 import socket
 for only in 0, 1:
@@ -197,8 +197,8 @@ datagrams.sendto(text * 2, address)
 print(address[0], *sender.recvfrom(10)[0:1])
 try: socket.create_connection(('2001:db8::1', 80))
 except OSError as error: print(error.strerror)";
-    let (logs, _) = talk(&[script]);
-    let wanted = "0 ::ffff:127.0.0.1 ::ffff:127.0.0.1 127.0.0.1
+    let (logs, _) = run_scripts(&[script]);
+    let expected = "0 ::ffff:127.0.0.1 ::ffff:127.0.0.1 127.0.0.1
 0 ::1 ::1 ::1
 0 ::ffff:10.0.0.1 ::ffff:10.0.0.1 10.0.0.1
 Address already in use
@@ -209,5 +209,5 @@ room for IPv4
 ::ffff:127.0.0.1 b'oneone'
 Network is unreachable
 ";
-    assert_eq!(logs[0], wanted);
+    assert_eq!(logs[0], expected);
 }

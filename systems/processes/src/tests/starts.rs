@@ -7,11 +7,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 
-use super::{live, python, single};
+use super::{run_python, run_to_exit, single_node_engine};
 use crate::{Engine, Program};
 
 #[test]
-fn who_starts_programs_does_not_disturb_those_that_run() {
+fn spawning_on_another_thread_does_not_disturb_a_run() {
     let script = "
 import os, threading
 for _ in range(500):
@@ -27,41 +27,41 @@ for _ in range(500):
     std::thread::scope(|scope| {
         scope.spawn(|| {
             while !done.load(Ordering::Relaxed) {
-                let (_folder, mut engine, node) = single(1);
+                let (_dir, mut engine, node) = single_node_engine(1);
                 engine.start(node, &Program::new("/bin/true")).unwrap();
             }
         });
-        let ran = std::panic::catch_unwind(|| python(script));
+        let result = std::panic::catch_unwind(|| run_python(script));
         done.store(true, Ordering::Relaxed);
-        ran.unwrap();
+        result.unwrap();
     });
 }
 
 /// Descriptor numbers are shared by all tests of a process, so this test runs itself again in a new process.
 #[test]
 fn nodes_start_whichever_descriptors_the_caller_has_open() {
-    const ALONE: &str = "NETSPLIT_TEST_ALONE";
-    if std::env::var_os(ALONE).is_none() {
+    const CHILD_ENV_VAR: &str = "NETSPLIT_TEST_ALONE";
+    if std::env::var_os(CHILD_ENV_VAR).is_none() {
         let mut command = Command::new(std::env::current_exe().unwrap());
         command.args(["--exact", "tests::starts::nodes_start_whichever_descriptors_the_caller_has_open"]);
-        command.env(ALONE, "1").stdout(Stdio::piped());
+        command.env(CHILD_ENV_VAR, "1").stdout(Stdio::piped());
         let output = Engine::between_runs(|| command.spawn()).unwrap().wait_with_output().unwrap();
-        let printed = String::from_utf8_lossy(&output.stdout);
-        assert!(output.status.success() && printed.contains("1 passed"), "{printed}");
+        let stdout = String::from_utf8_lossy(&output.stdout);
+        assert!(output.status.success() && stdout.contains("1 passed"), "{stdout}");
         return;
     }
     // The common default, which the engine must raise.
     let (_, hard) = getrlimit(Resource::RLIMIT_NOFILE).unwrap();
     setrlimit(Resource::RLIMIT_NOFILE, 1024, hard).unwrap();
     // The script uses the clock, the node's directory and a pipe, so it needs all three reserved descriptors.
-    let program = Program::new("/bin/sh").args(["-c", "sleep 1 | cat; date +%s > /node/date; cat date"]).talks();
-    let expected = live(1, &program);
-    assert_eq!(expected.printed, "1700000001\n");
-    let mut held = Vec::new();
-    for highest in 1000..1026 {
-        while held.last().is_none_or(|file: &File| file.as_raw_fd() < highest) {
-            held.push(File::open("/dev/null").unwrap());
+    let program = Program::new("/bin/sh").args(["-c", "sleep 1 | cat; date +%s > /node/date; cat date"]).piped_stdio();
+    let expected = run_to_exit(1, &program);
+    assert_eq!(expected.stdout, "1700000001\n");
+    let mut open_files = Vec::new();
+    for max_fd in 1000..1026 {
+        while open_files.last().is_none_or(|file: &File| file.as_raw_fd() < max_fd) {
+            open_files.push(File::open("/dev/null").unwrap());
         }
-        assert_eq!(live(1, &program), expected, "with descriptors up to {highest} open");
+        assert_eq!(run_to_exit(1, &program), expected, "with descriptors up to {max_fd} open");
     }
 }

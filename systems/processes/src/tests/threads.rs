@@ -1,16 +1,16 @@
 //! Threads, processes, signals and pipes: each of these made runs differ, or stand still, before it had its cure.
 
-use super::{live, python};
+use super::{run_python, run_to_exit};
 use crate::Program;
 
 /// What the script prints, which is the same in two runs.
-fn prints(script: &str, wanted: &str) {
-    let life = python(script);
-    assert_eq!(life.printed.trim(), wanted);
+fn assert_prints(script: &str, expected: &str) {
+    let outcome = run_python(script);
+    assert_eq!(outcome.stdout.trim(), expected);
 }
 
 #[test]
-fn threads_take_turns_in_one_order() {
+fn thread_order_is_deterministic() {
     let script = "
 import threading, time, random
 seen = []
@@ -23,11 +23,11 @@ threads = [threading.Thread(target=work, args=(name,)) for name in range(8)]
 for thread in threads: thread.start()
 for thread in threads: thread.join()
 print(seen)";
-    python(script);
+    run_python(script);
 }
 
 #[test]
-fn a_thread_that_waits_for_a_condition_is_woken_or_gives_up() {
+fn a_condition_wait_is_notified_or_times_out() {
     let script = "
 import threading, time
 condition = threading.Condition()
@@ -38,11 +38,11 @@ threading.Thread(target=notify).start()
 start = time.monotonic()
 with condition: print(condition.wait(10), round(time.monotonic() - start))
 with condition: print(condition.wait(10), round(time.monotonic() - start))";
-    prints(script, "True 2\nFalse 12");
+    assert_prints(script, "True 2\nFalse 12");
 }
 
 #[test]
-fn alarms_interrupt_sleep_and_ring_again() {
+fn an_interval_timer_interrupts_sleep_and_repeats() {
     let script = "
 import signal, time
 start = time.monotonic()
@@ -53,11 +53,11 @@ signal.pause()
 signal.pause()
 time.sleep(1)
 signal.alarm(0)";
-    prints(script, "1.0\n1.5\n2.0\n2.5");
+    assert_prints(script, "1.0\n1.5\n2.0\n2.5");
 }
 
 #[test]
-fn children_end_and_their_parents_learn_it() {
+fn parents_are_notified_when_children_exit() {
     let script = "
 import os, signal, subprocess, sys, time
 signal.signal(signal.SIGCHLD, lambda *_: print('child', flush=True))
@@ -69,31 +69,31 @@ if child == 0:
 time.sleep(1)
 os.kill(child, signal.SIGTERM)
 print(child, os.waitpid(child, 0), os.getpid(), round(time.monotonic()) > 0)";
-    let life = python(script);
-    assert!(life.printed.contains("returncode=3") && life.printed.matches("child\n").count() == 2, "{life:?}");
-    assert_eq!(life.end.as_secs(), 6);
+    let outcome = run_python(script);
+    assert!(outcome.stdout.contains("returncode=3") && outcome.stdout.matches("child\n").count() == 2, "{outcome:?}");
+    assert_eq!(outcome.exit_time.as_secs(), 6);
 }
 
 #[test]
-fn a_program_that_goes_to_the_background_still_runs() {
+fn a_daemonized_program_keeps_running() {
     let program = Program::new("/bin/sh").args(["-c", "setsid sh -c 'sleep 5; exit 3' & sleep 1"]);
-    let life = live(1, &program);
-    assert_eq!((life.end.as_secs(), life.status), (5, 3));
+    let outcome = run_to_exit(1, &program);
+    assert_eq!((outcome.exit_time.as_secs(), outcome.status), (5, 3));
 }
 
 #[test]
-fn more_passes_through_a_pipe_than_it_holds() {
+fn a_pipe_transfers_more_than_its_capacity() {
     let script = "
 import subprocess
 data = bytes(range(256)) * 16384
 print(subprocess.run(['cat'], input=data, capture_output=True).stdout == data)
 print('x' * 4_000_000)";
-    let life = python(script);
-    assert!(life.printed.starts_with("True\nxxx") && life.printed.len() == 4_000_006);
+    let outcome = run_python(script);
+    assert!(outcome.stdout.starts_with("True\nxxx") && outcome.stdout.len() == 4_000_006);
 }
 
 #[test]
-fn temporary_files_are_the_nodes_own() {
+fn temporary_files_are_private_to_the_node() {
     let script = "
 import os, subprocess, tempfile, socket, multiprocessing.shared_memory as memory
 file = tempfile.NamedTemporaryFile(dir='/tmp', delete=False)
@@ -111,11 +111,11 @@ print(sorted(os.listdir('/tmp')), len(os.listdir('/dev/shm')))
 block.unlink()
 with open(os.open('/tmp/run', os.O_CREAT | os.O_WRONLY, 0o700), 'w') as program: program.write('#!/bin/sh\\necho ran')
 print(subprocess.run('/tmp/run', capture_output=True).stdout)";
-    prints(script, "True 1000 1\n['other', 'socket'] 1\nb'ran\\n'");
+    assert_prints(script, "True 1000 1\n['other', 'socket'] 1\nb'ran\\n'");
 }
 
 #[test]
-fn polls_wait_for_as_long_as_they_say() {
+fn select_poll_and_epoll_honor_their_timeouts() {
     let script = "
 import os, select, time
 start = time.monotonic()
@@ -126,11 +126,11 @@ epoll.register(reader, select.EPOLLIN)
 print(select.select([reader], [], [], 1), poll.poll(1000), epoll.poll(1), round(time.monotonic() - start))
 os.write(writer, b'x')
 print(select.select([reader], [], [], 1)[0] == [reader], len(poll.poll(1000)), len(epoll.poll(1)), round(time.monotonic() - start))";
-    prints(script, "([], [], []) [] [] 3\nTrue 1 1 3");
+    assert_prints(script, "([], [], []) [] [] 3\nTrue 1 1 3");
 }
 
 #[test]
-fn who_looks_for_input_without_waiting_lets_time_pass() {
+fn time_advances_during_nonblocking_polling() {
     let script = "
 import os, select, threading, time
 reader, writer = os.pipe()
@@ -139,12 +139,12 @@ def write():
     os.write(writer, b'x')
 threading.Thread(target=write).start()
 while not select.select([reader], [], [], 0)[0]: pass";
-    let life = python(script);
-    assert_eq!(life.end.as_secs(), 5);
+    let outcome = run_python(script);
+    assert_eq!(outcome.exit_time.as_secs(), 5);
 }
 
 #[test]
-fn signals_come_through_descriptors_and_waits() {
+fn sigwait_and_sigtimedwait_receive_blocked_signals() {
     let script = "
 import signal, os, threading, time
 signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGUSR1])
@@ -152,5 +152,5 @@ threading.Timer(3, lambda: os.kill(os.getpid(), signal.SIGUSR1)).start()
 start = time.monotonic()
 print(signal.sigtimedwait([signal.SIGUSR1], 1), round(time.monotonic() - start))
 print(signal.sigwait([signal.SIGUSR1]).name, round(time.monotonic() - start))";
-    prints(script, "None 1\nSIGUSR1 3");
+    assert_prints(script, "None 1\nSIGUSR1 3");
 }

@@ -2,75 +2,76 @@
 
 use std::time::{Duration, Instant};
 
-use super::{installed, python, single};
+use super::{find_program, run_python, single_node_engine};
 use crate::{Engine, Event, NodeId, Program};
 
 #[test]
-fn an_hour_of_sleep_takes_no_time() {
+fn an_hour_of_sleep_takes_little_real_time() {
     let start = Instant::now();
-    let life = python("import time; a = time.monotonic(); time.sleep(3600); print(time.monotonic() - a)");
-    let slept: f64 = life.printed.trim().parse().unwrap();
-    assert!((3600.0..3600.001).contains(&slept), "{slept}");
-    assert!(life.end >= Duration::from_hours(1) && start.elapsed() < Duration::from_mins(1));
+    let outcome = run_python("import time; a = time.monotonic(); time.sleep(3600); print(time.monotonic() - a)");
+    let slept_secs: f64 = outcome.stdout.trim().parse().unwrap();
+    assert!((3600.0..3600.001).contains(&slept_secs), "{slept_secs}");
+    assert!(outcome.exit_time >= Duration::from_hours(1) && start.elapsed() < Duration::from_mins(1));
 }
 
 #[test]
-fn a_loop_that_waits_for_a_time_ends() {
-    python("import time\nend = time.time() + 0.01\nwhile time.time() < end: pass");
+fn a_loop_that_polls_the_clock_terminates() {
+    run_python("import time\nend = time.time() + 0.01\nwhile time.time() < end: pass");
 }
 
 #[test]
-fn random_numbers_and_process_numbers_repeat() {
+fn random_numbers_and_pids_are_deterministic() {
     let script = "import os, random, uuid\nprint(random.random(), os.urandom(8), uuid.uuid4(), hash('a'), os.getpid())
 print(open('/dev/urandom', 'rb').read(8), open('/proc/self/stat').read(), os.cpu_count(), os.times())";
-    python(script);
+    run_python(script);
 }
 
 #[test]
-fn addresses_repeat_where_the_machine_allows_it() {
+fn memory_addresses_are_deterministic_without_aslr() {
     assert!(
-        Engine::fixes_addresses(),
+        Engine::can_disable_aslr(),
         "this test must disable address randomization; in a container, allow the `personality` system call"
     );
-    python("print(id(object()))");
+    run_python("print(id(object()))");
 }
 
 /// What `cat FILE` prints on a node, alone.
-fn file(engine: &mut Engine, node: NodeId, path: &str) -> String {
-    engine.start(node, &Program::new("/bin/cat").args([path]).talks()).unwrap();
+fn read_on_node(engine: &mut Engine, node: NodeId, path: &str) -> String {
+    engine.start(node, &Program::new("/bin/cat").args([path]).piped_stdio()).unwrap();
     let events = engine.run().unwrap();
-    let printed =
+    let output =
         events.into_iter().find_map(|event| if let Event::Printed { bytes, .. } = event { Some(bytes) } else { None });
-    String::from_utf8(printed.expect("the file is not empty")).unwrap()
+    String::from_utf8(output.expect("the file is not empty")).unwrap()
 }
 
 #[test]
-fn a_run_begins_on_the_date_that_was_set() {
-    let (_folder, mut engine, node) = single(1);
-    let day = Duration::from_hours(24 * 365 * 60);
-    engine.set_date(day);
-    let stat = file(&mut engine, node, "/proc/stat");
-    let boot: f64 = stat.lines().find_map(|line| line.strip_prefix("btime ")).unwrap().parse().unwrap();
-    let up: f64 = file(&mut engine, node, "/proc/uptime").split(' ').next().unwrap().parse().unwrap();
-    assert!((boot + up - day.as_secs_f64()).abs() < 2.0, "{boot} + {up}");
+fn a_run_starts_on_the_configured_date() {
+    let (_dir, mut engine, node) = single_node_engine(1);
+    let start_date = Duration::from_hours(24 * 365 * 60);
+    engine.set_date(start_date);
+    let stat = read_on_node(&mut engine, node, "/proc/stat");
+    let boot_time_secs: f64 = stat.lines().find_map(|line| line.strip_prefix("btime ")).unwrap().parse().unwrap();
+    let uptime_secs: f64 = read_on_node(&mut engine, node, "/proc/uptime").split(' ').next().unwrap().parse().unwrap();
+    assert!((boot_time_secs + uptime_secs - start_date.as_secs_f64()).abs() < 2.0, "{boot_time_secs} + {uptime_secs}");
 }
 
 #[test]
-fn a_loss_of_power_starts_the_machine_anew_and_a_restart_does_not() {
-    let (_folder, mut engine, node) = single(1);
+fn power_loss_reboots_the_machine_but_a_crash_does_not() {
+    let (_dir, mut engine, node) = single_node_engine(1);
     let boot_id = "/proc/sys/kernel/random/boot_id";
-    let up =
-        |engine: &mut Engine| file(engine, node, "/proc/uptime").split('.').next().unwrap().parse::<u64>().unwrap();
-    let first = (file(&mut engine, node, boot_id), up(&mut engine));
+    let read_uptime = |engine: &mut Engine| {
+        read_on_node(engine, node, "/proc/uptime").split('.').next().unwrap().parse::<u64>().unwrap()
+    };
+    let first = (read_on_node(&mut engine, node, boot_id), read_uptime(&mut engine));
     engine.kill(node).unwrap();
-    assert_eq!(first, (file(&mut engine, node, boot_id), up(&mut engine)));
+    assert_eq!(first, (read_on_node(&mut engine, node, boot_id), read_uptime(&mut engine)));
     engine.lose_power(node, 0).unwrap();
-    assert!(file(&mut engine, node, boot_id) != first.0 && up(&mut engine) < 60 && first.1 > 60);
+    assert!(read_on_node(&mut engine, node, boot_id) != first.0 && read_uptime(&mut engine) < 60 && first.1 > 60);
 }
 
 #[test]
-fn what_waits_for_a_date_follows_the_clock_when_it_is_set() {
-    let python = installed("python3");
+fn absolute_deadlines_follow_wall_clock_changes() {
+    let python = find_program("python3");
     let script = "
 import ctypes, os, threading, time
 libc, start = ctypes.CDLL(None, use_errno=True), time.monotonic()
@@ -85,24 +86,24 @@ def wait(name, action):
     result = action()
     print(name, result, round(time.monotonic() - start), flush=True)
 for each in waits.items(): threading.Thread(target=wait, args=each).start()";
-    let (_folder, mut engine, node) = single(1);
-    engine.start(node, &Program::new(python).args(["-c", script]).talks()).unwrap();
-    let mut printed = Vec::new();
+    let (_dir, mut engine, node) = single_node_engine(1);
+    engine.start(node, &Program::new(python).args(["-c", script]).piped_stdio()).unwrap();
+    let mut output = Vec::new();
     let ten_seconds = Duration::from_secs(10);
     while engine.is_running(node) {
         for event in engine.run().unwrap() {
             if let Event::Printed { bytes, .. } = event {
-                printed.extend(bytes);
+                output.extend(bytes);
             }
         }
         let Some(next) = engine.next_timer() else { continue };
-        let is_time = engine.now() < ten_seconds && next >= ten_seconds;
-        engine.advance_to(if is_time { ten_seconds } else { next });
-        if is_time {
+        let should_set_clock = engine.now() < ten_seconds && next >= ten_seconds;
+        engine.advance_to(if should_set_clock { ten_seconds } else { next });
+        if should_set_clock {
             engine.set_clock(node, 3_600_000);
         }
     }
-    let mut lines: Vec<&str> = std::str::from_utf8(&printed).unwrap().lines().collect();
+    let mut lines: Vec<&str> = std::str::from_utf8(&output).unwrap().lines().collect();
     lines.sort_unstable();
     assert_eq!(lines, ["sleep None 30", "sleep until 0 10", "timer Operation canceled 10"]);
 }

@@ -5,6 +5,8 @@ use std::sync::Arc;
 use hyper::Method;
 use serde::{Deserialize, Serialize};
 
+#[doc(hidden)]
+pub use crate::compat::in_clients_mailbox::*;
 use crate::net::call::CallError;
 use crate::net::http::Client;
 use crate::net::json;
@@ -24,6 +26,6 @@ pub async fn send(http: &mut Client, node: &Arc<str>, to: &str, text: &str) -> R
 }
 
 /// What has arrived at `node` since it was started, in order.
-pub async fn arrived(http: &mut Client, node: &Arc<str>) -> Result<Vec<Letter>, CallError> {
+pub async fn list_received(http: &mut Client, node: &Arc<str>) -> Result<Vec<Letter>, CallError> {
     json::call(http, node, Method::GET, "/mail", "").await
 }

@@ -11,7 +11,7 @@ use hyper::{Method, Request, Response, StatusCode};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use crate::net::call::{CallError, body, failure};
+use crate::net::call::{CallError, body_text, classify_failure};
 use crate::net::http;
 
 /// On a PUT: the token of a lock. The link keeps the newest that it was written with, and refuses older ones.
@@ -25,7 +25,7 @@ pub fn code(url: &str) -> String {
 
 /// How a variant answers a request about a link: an observation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Answer {
+pub enum WriteResult {
     /// It was done.
     Done,
     /// The link does not exist.
@@ -45,7 +45,7 @@ pub enum Lock {
 
 /// The answer to a write that carries a fencing token.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Fenced {
+pub enum FencedWriteResult {
     /// It was done.
     Done,
     /// The link does not exist.
@@ -67,21 +67,21 @@ impl<'c> LinkClient<'c> {
     }
 
     /// Creates a link under the code of its url.
-    pub async fn create(&mut self, node: &Arc<str>, url: &str) -> Result<Answer, CallError> {
+    pub async fn create(&mut self, node: &Arc<str>, url: &str) -> Result<WriteResult, CallError> {
         let response = self.send(node, Method::POST, "/", None, &[("url", url)]).await?;
-        written(&response, &CREATED)
+        parse_write_response(&response, &CREATE_STATUSES)
     }
 
     /// Creates a link under `alias`, if nobody has it.
-    pub async fn claim(&mut self, node: &Arc<str>, alias: &str, url: &str) -> Result<Answer, CallError> {
+    pub async fn claim(&mut self, node: &Arc<str>, alias: &str, url: &str) -> Result<WriteResult, CallError> {
         let response = self.send(node, Method::POST, "/", None, &[("url", url), ("alias", alias)]).await?;
-        written(&response, &CREATED)
+        parse_write_response(&response, &CREATE_STATUSES)
     }
 
     /// Re-targets a link.
-    pub async fn retarget(&mut self, node: &Arc<str>, code: &str, url: &str) -> Result<Answer, CallError> {
+    pub async fn retarget(&mut self, node: &Arc<str>, code: &str, url: &str) -> Result<WriteResult, CallError> {
         let response = self.send(node, Method::PUT, &format!("/{code}"), None, &[("url", url)]).await?;
-        written(&response, &[StatusCode::OK, StatusCode::NOT_FOUND])
+        parse_write_response(&response, &[StatusCode::OK, StatusCode::NOT_FOUND])
     }
 
     /// Re-targets a link whose target is `old`.
@@ -91,16 +91,16 @@ impl<'c> LinkClient<'c> {
         code: &str,
         old: &str,
         new: &str,
-    ) -> Result<Answer, CallError> {
+    ) -> Result<WriteResult, CallError> {
         let response =
             self.send(node, Method::PUT, &format!("/{code}"), Some((IF_MATCH, quoted(old))), &[("url", new)]).await?;
-        written(&response, &[StatusCode::OK, StatusCode::PRECONDITION_FAILED])
+        parse_write_response(&response, &[StatusCode::OK, StatusCode::PRECONDITION_FAILED])
     }
 
     /// Deletes a link.
-    pub async fn delete(&mut self, node: &Arc<str>, code: &str) -> Result<Answer, CallError> {
+    pub async fn delete(&mut self, node: &Arc<str>, code: &str) -> Result<WriteResult, CallError> {
         let response = self.send(node, Method::DELETE, &format!("/{code}"), None, &[]).await?;
-        written(&response, &[StatusCode::NO_CONTENT, StatusCode::NOT_FOUND])
+        parse_write_response(&response, &[StatusCode::NO_CONTENT, StatusCode::NOT_FOUND])
     }
 
     /// The target of a link.
@@ -112,34 +112,37 @@ impl<'c> LinkClient<'c> {
     pub async fn targets(&mut self, node: &Arc<str>, code: &str) -> Result<Vec<String>, CallError> {
         let response = self.send(node, Method::GET, &format!("/{code}"), None, &[]).await?;
         match response.status() {
-            StatusCode::FOUND => Ok(led_to(&response)),
+            StatusCode::FOUND => Ok(redirect_targets(&response)),
             StatusCode::NOT_FOUND => Ok(Vec::new()),
-            _ => strange(&response).map(|observed| vec![observed]),
+            _ => describe_unexpected(&response).map(|observed| vec![observed]),
         }
     }
 
     /// How often a link was followed.
     pub async fn redirects(&mut self, node: &Arc<str>, code: &str) -> Result<u64, CallError> {
         let response = self.send(node, Method::GET, &format!("/{code}/aggregates"), None, &[]).await?;
-        let count = body(&response).strip_prefix("Redirects: ").and_then(|count| count.parse().ok());
-        count.ok_or_else(|| failure(&response))
+        let count = body_text(&response).strip_prefix("Redirects: ").and_then(|count| count.parse().ok());
+        count.ok_or_else(|| classify_failure(&response))
     }
 
     /// Takes a lock.
     pub async fn lock(&mut self, node: &Arc<str>, name: &str) -> Result<Lock, CallError> {
         let response = self.send(node, Method::POST, &format!("/locks/{name}"), None, &[]).await?;
-        match (response.status(), body(&response).parse()) {
+        match (response.status(), body_text(&response).parse()) {
             (StatusCode::OK, Ok(token)) => Ok(Lock::Granted(token)),
             (StatusCode::CONFLICT, _) => Ok(Lock::Held),
-            _ => Err(failure(&response)),
+            _ => Err(classify_failure(&response)),
         }
     }
 
     /// Gives back a lock that was taken with this token.
-    pub async fn unlock(&mut self, node: &Arc<str>, name: &str, token: u64) -> Result<Answer, CallError> {
+    pub async fn unlock(&mut self, node: &Arc<str>, name: &str, token: u64) -> Result<WriteResult, CallError> {
         let tag = quoted(&token.to_string());
         let response = self.send(node, Method::DELETE, &format!("/locks/{name}"), Some((IF_MATCH, tag)), &[]).await?;
-        written(&response, &[StatusCode::NO_CONTENT, StatusCode::NOT_FOUND, StatusCode::PRECONDITION_FAILED])
+        parse_write_response(
+            &response,
+            &[StatusCode::NO_CONTENT, StatusCode::NOT_FOUND, StatusCode::PRECONDITION_FAILED],
+        )
     }
 
     /// Re-targets a link with a lock's token.
@@ -149,14 +152,14 @@ impl<'c> LinkClient<'c> {
         code: &str,
         token: u64,
         url: &str,
-    ) -> Result<Fenced, CallError> {
+    ) -> Result<FencedWriteResult, CallError> {
         let header = Some((FENCING_TOKEN, token.to_string()));
         let response = self.send(node, Method::PUT, &format!("/{code}"), header, &[("url", url)]).await?;
-        match (response.status(), body(&response).parse()) {
-            (StatusCode::OK, _) => Ok(Fenced::Done),
-            (StatusCode::NOT_FOUND, _) => Ok(Fenced::Absent),
-            (StatusCode::PRECONDITION_FAILED, Ok(newest)) => Ok(Fenced::Stale(newest)),
-            _ => Err(failure(&response)),
+        match (response.status(), body_text(&response).parse()) {
+            (StatusCode::OK, _) => Ok(FencedWriteResult::Done),
+            (StatusCode::NOT_FOUND, _) => Ok(FencedWriteResult::Absent),
+            (StatusCode::PRECONDITION_FAILED, Ok(newest)) => Ok(FencedWriteResult::Stale(newest)),
+            _ => Err(classify_failure(&response)),
         }
     }
 
@@ -167,9 +170,9 @@ impl<'c> LinkClient<'c> {
         let request = request.map_err(|error| CallError::NotSent(error.to_string()))?;
         let response = self.http.call(node, request).await?;
         match response.status() {
-            StatusCode::OK => Ok(body(&response)),
-            StatusCode::CONFLICT => Err(CallError::Refused(format!("aborted: {}", body(&response)))),
-            _ => Err(failure(&response)),
+            StatusCode::OK => Ok(body_text(&response)),
+            StatusCode::CONFLICT => Err(CallError::Refused(format!("aborted: {}", body_text(&response)))),
+            _ => Err(classify_failure(&response)),
         }
     }
 
@@ -188,7 +191,8 @@ impl<'c> LinkClient<'c> {
         let mut content = Bytes::new();
         if !form.is_empty() {
             request = request.header(CONTENT_TYPE, "application/x-www-form-urlencoded");
-            let fields: Vec<String> = form.iter().map(|(name, value)| format!("{name}={}", encode(value))).collect();
+            let fields: Vec<String> =
+                form.iter().map(|(name, value)| format!("{name}={}", percent_encode(value))).collect();
             content = fields.join("&").into();
         }
         let request = request.body(Full::new(content)).map_err(|error| CallError::NotSent(error.to_string()))?;
@@ -197,27 +201,32 @@ impl<'c> LinkClient<'c> {
 }
 
 /// How a link is created, or not.
-const CREATED: [StatusCode; 2] = [StatusCode::CREATED, StatusCode::CONFLICT];
+const CREATE_STATUSES: [StatusCode; 2] = [StatusCode::CREATED, StatusCode::CONFLICT];
 
-/// What the answer to a write shows that is answered with one of `known`.
-fn written(response: &Response<Bytes>, known: &[StatusCode]) -> Result<Answer, CallError> {
+/// What the answer to a write shows that is answered with one of `expected_statuses`.
+fn parse_write_response(
+    response: &Response<Bytes>,
+    expected_statuses: &[StatusCode],
+) -> Result<WriteResult, CallError> {
     match response.status() {
-        status if !known.contains(&status) => strange(response).map(|observed| Answer::Refused(Some(observed))),
-        StatusCode::OK | StatusCode::CREATED | StatusCode::NO_CONTENT => Ok(Answer::Done),
-        StatusCode::NOT_FOUND => Ok(Answer::Absent),
-        StatusCode::CONFLICT | StatusCode::PRECONDITION_FAILED => {
-            let current = body(response);
-            Ok(Answer::Refused((!current.is_empty()).then_some(current)))
+        status if !expected_statuses.contains(&status) => {
+            describe_unexpected(response).map(|observed| WriteResult::Refused(Some(observed)))
         }
-        _ => Err(failure(response)),
+        StatusCode::OK | StatusCode::CREATED | StatusCode::NO_CONTENT => Ok(WriteResult::Done),
+        StatusCode::NOT_FOUND => Ok(WriteResult::Absent),
+        StatusCode::CONFLICT | StatusCode::PRECONDITION_FAILED => {
+            let current = body_text(response);
+            Ok(WriteResult::Refused((!current.is_empty()).then_some(current)))
+        }
+        _ => Err(classify_failure(response)),
     }
 }
 
 /// Where a redirect leads, and the siblings that it names. A browser goes by the header, a person by the text: if they differ, both
 /// are what was observed, and no link has that target.
-fn led_to(response: &Response<Bytes>) -> Vec<String> {
+fn redirect_targets(response: &Response<Bytes>) -> Vec<String> {
     let text = |value: &HeaderValue| String::from_utf8_lossy(value.as_bytes()).into_owned();
-    let (location, body) = (response.headers().get(LOCATION).map(text).unwrap_or_default(), body(response));
+    let (location, body) = (response.headers().get(LOCATION).map(text).unwrap_or_default(), body_text(response));
     let winner = if location == body { body } else { format!("{location:?} in the header and {body:?} in the text") };
     let siblings = response.headers().get_all(LINK).iter().map(text);
     let urls = siblings.map(|link| link.trim_start_matches('<').split('>').next().unwrap_or_default().to_owned());
@@ -230,12 +239,12 @@ pub const UNEXPECTED_RESPONSE: &str = "the answer ";
 
 /// An answer that this request can't have is an observation, too, which nothing explains; what says that the server failed, or
 /// refused the request as it is, is none.
-fn strange(response: &Response<Bytes>) -> Result<String, CallError> {
+fn describe_unexpected(response: &Response<Bytes>) -> Result<String, CallError> {
     let status = response.status();
     if status.is_server_error() || status == StatusCode::UNPROCESSABLE_ENTITY {
-        return Err(failure(response));
+        return Err(classify_failure(response));
     }
-    Ok(format!("{UNEXPECTED_RESPONSE}{} {:?}", status.as_u16(), body(response)))
+    Ok(format!("{UNEXPECTED_RESPONSE}{} {:?}", status.as_u16(), body_text(response)))
 }
 
 fn quoted(tag: &str) -> String {
@@ -243,7 +252,7 @@ fn quoted(tag: &str) -> String {
 }
 
 /// Percent-encodes a form value.
-fn encode(value: &str) -> String {
+fn percent_encode(value: &str) -> String {
     value.bytes().fold(String::with_capacity(value.len()), |mut encoded, byte| {
         match byte {
             b'A'..=b'Z' | b'a'..=b'z' | b'0'..=b'9' | b'-' | b'_' | b'.' | b'~' => encoded.push(char::from(byte)),
@@ -267,37 +276,37 @@ mod tests {
     }
 
     #[test]
-    fn an_answer_to_a_write_is_what_was_observed() {
-        for (status, body, answer) in [
-            (200, "https://one.example", Answer::Done),
-            (201, "code", Answer::Done),
-            (204, "", Answer::Done),
-            (404, "Not Found", Answer::Absent),
-            (409, "https://one.example", Answer::Refused(Some("https://one.example".into()))),
-            (412, "https://one.example", Answer::Refused(Some("https://one.example".into()))),
-            (412, "", Answer::Refused(None)),
+    fn parses_responses_to_writes() {
+        for (status, body, expected) in [
+            (200, "https://one.example", WriteResult::Done),
+            (201, "code", WriteResult::Done),
+            (204, "", WriteResult::Done),
+            (404, "Not Found", WriteResult::Absent),
+            (409, "https://one.example", WriteResult::Refused(Some("https://one.example".into()))),
+            (412, "https://one.example", WriteResult::Refused(Some("https://one.example".into()))),
+            (412, "", WriteResult::Refused(None)),
         ] {
             let response = response(status, body);
-            assert_eq!(written(&response, &[response.status()]), Ok(answer), "{status}");
+            assert_eq!(parse_write_response(&response, &[response.status()]), Ok(expected), "{status}");
         }
     }
 
     #[test]
-    fn an_answer_that_the_request_can_t_have_is_no_success_and_no_silence() {
-        let of = |status| written(&response(status, "what"), &CREATED);
-        assert_eq!(of(200), Ok(Answer::Refused(Some("the answer 200 \"what\"".into()))));
-        assert_eq!(of(404), Ok(Answer::Refused(Some("the answer 404 \"what\"".into()))));
-        assert!(matches!((of(500), of(422)), (Err(CallError::Lost(_)), Err(CallError::Refused(_)))));
+    fn an_unexpected_status_is_recorded_as_a_refusal() {
+        let result_for = |status| parse_write_response(&response(status, "what"), &CREATE_STATUSES);
+        assert_eq!(result_for(200), Ok(WriteResult::Refused(Some("the answer 200 \"what\"".into()))));
+        assert_eq!(result_for(404), Ok(WriteResult::Refused(Some("the answer 404 \"what\"".into()))));
+        assert!(matches!((result_for(500), result_for(422)), (Err(CallError::Lost(_)), Err(CallError::Refused(_)))));
     }
 
     #[test]
-    fn a_redirect_leads_where_its_header_and_its_text_say() {
+    fn redirect_target_requires_matching_header_and_body() {
         let mut redirect = response(302, "https://one.example");
-        assert_ne!(led_to(&redirect), ["https://one.example"], "the response has no sibling header");
+        assert_ne!(redirect_targets(&redirect), ["https://one.example"], "the response has no sibling header");
         redirect.headers_mut().insert(LOCATION, HeaderValue::from_static("https://one.example"));
-        assert_eq!(led_to(&redirect), ["https://one.example"]);
+        assert_eq!(redirect_targets(&redirect), ["https://one.example"]);
         let sibling = "<https://two.example>; rel=\"alternate\"";
         redirect.headers_mut().append(LINK, HeaderValue::from_static(sibling));
-        assert_eq!(led_to(&redirect), ["https://one.example", "https://two.example"]);
+        assert_eq!(redirect_targets(&redirect), ["https://one.example", "https://two.example"]);
     }
 }

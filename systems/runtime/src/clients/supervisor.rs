@@ -5,6 +5,8 @@ use std::sync::Arc;
 
 use hyper::Method;
 
+#[doc(hidden)]
+pub use crate::compat::in_clients_supervisor::*;
 use crate::net::call::CallError;
 use crate::net::http::Client;
 use crate::net::json;
@@ -15,12 +17,12 @@ pub async fn start(http: &mut Client, node: &Arc<str>, child: &str) -> Result<bo
 }
 
 /// Has a child do the job of this number, through `node`.
-pub async fn work(http: &mut Client, node: &Arc<str>, child: &str, job: u64) -> Result<bool, CallError> {
+pub async fn submit_job(http: &mut Client, node: &Arc<str>, child: &str, job: u64) -> Result<bool, CallError> {
     json::call(http, node, Method::POST, &format!("/children/{child}/jobs"), job.to_string()).await
 }
 
 /// The jobs that a child has done, as it says itself to `node`.
-pub async fn done(http: &mut Client, node: &Arc<str>, child: &str) -> Result<BTreeSet<u64>, CallError> {
+pub async fn completed_jobs(http: &mut Client, node: &Arc<str>, child: &str) -> Result<BTreeSet<u64>, CallError> {
     json::call(http, node, Method::GET, &format!("/children/{child}/jobs"), "").await
 }
 

@@ -39,6 +39,8 @@ use std::io;
 
 use ::tokio::task::JoinHandle;
 
+#[doc(hidden)]
+pub use crate::compat::in_drop_in::*;
 use crate::net::Net;
 use crate::node::Node;
 use crate::node::disk::Disk;
@@ -46,12 +48,12 @@ use crate::node::pause::PauseGate;
 
 ::tokio::task_local! {
     /// Where the present task runs.
-    static PLACE: Place;
+    static HOST_CONTEXT: HostContext;
 }
 
 /// What a process finds.
 #[derive(Clone)]
-struct Place {
+struct HostContext {
     net: Net,
     /// Clients have none.
     disk: Option<Disk>,
@@ -59,16 +61,16 @@ struct Place {
 
 /// Runs a service on `node`, with all the tasks that it spawns.
 pub async fn within<T>(node: Node, service: impl Future<Output = T>) -> T {
-    PLACE.scope(Place { net: node.net, disk: Some(node.disk) }, service).await
+    HOST_CONTEXT.scope(HostContext { net: node.net, disk: Some(node.disk) }, service).await
 }
 
 /// Lets a service's own client ask over `net`, which a workload gives to the clients that it makes.
-pub async fn asking<T>(net: Net, client: impl Future<Output = T>) -> T {
-    PLACE.scope(Place { net, disk: None }, client).await
+pub async fn run_as_client<T>(net: Net, client: impl Future<Output = T>) -> T {
+    HOST_CONTEXT.scope(HostContext { net, disk: None }, client).await
 }
 
-fn present() -> io::Result<Place> {
-    PLACE.try_with(Clone::clone).map_err(|_| {
+fn current_context() -> io::Result<HostContext> {
+    HOST_CONTEXT.try_with(Clone::clone).map_err(|_| {
         io::Error::other(
             "this code is not running on a simulated node: start the service with `netsplit::drop_in::within` and \
              spawn its tasks with `tokio::spawn`",
@@ -78,13 +80,13 @@ fn present() -> io::Result<Place> {
 
 /// The task as one of the present process: on the same node, and standing still while that is paused. It panics outside of a simulation.
 #[track_caller]
-fn of_process<T: 'static>(task: impl Future<Output = T> + 'static) -> impl Future<Output = T> + 'static {
-    let place = present().unwrap_or_else(|error| panic!("{error}"));
-    PauseGate::own().guard(Box::pin(PLACE.scope(place, task)))
+fn bind_to_current_node<T: 'static>(task: impl Future<Output = T> + 'static) -> impl Future<Output = T> + 'static {
+    let context = current_context().unwrap_or_else(|error| panic!("{error}"));
+    PauseGate::current().guard(Box::pin(HOST_CONTEXT.scope(context, task)))
 }
 
 /// Starts a task of the same process.
 #[track_caller]
 pub fn spawn<T: 'static>(task: impl Future<Output = T> + 'static) -> JoinHandle<T> {
-    ::tokio::task::spawn_local(of_process(task))
+    ::tokio::task::spawn_local(bind_to_current_node(task))
 }

@@ -10,7 +10,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::time::Instant;
 
-use super::present;
+use super::current_context;
 use crate::net::call::CallError;
 use crate::net::http_client::HttpClient;
 
@@ -18,7 +18,7 @@ use crate::net::http_client::HttpClient;
 pub type Result<T> = std::result::Result<T, Error>;
 
 /// Without a timeout a request may take so long.
-const FOR_EVER: Duration = Duration::from_hours(1);
+const DEFAULT_TIMEOUT: Duration = Duration::from_hours(1);
 
 /// Why a request has no answer, or not the one that was wanted.
 #[derive(Debug, thiserror::Error)]
@@ -27,18 +27,18 @@ pub struct Error {
     what: String,
     status: Option<StatusCode>,
     not_sent: bool,
-    late: bool,
+    timed_out: bool,
 }
 
 impl Error {
     #[expect(clippy::needless_pass_by_value, reason = "`map_err` passes the error by value")]
-    fn new(what: impl ToString) -> Error {
-        Error { what: what.to_string(), status: None, not_sent: false, late: false }
+    fn new(message: impl ToString) -> Error {
+        Error { what: message.to_string(), status: None, not_sent: false, timed_out: false }
     }
 
     /// The time was over.
     pub fn is_timeout(&self) -> bool {
-        self.late
+        self.timed_out
     }
 
     /// There was no connection.
@@ -83,7 +83,7 @@ impl ClientBuilder {
 
     /// The client of the node that runs this.
     pub fn build(self) -> Result<Client> {
-        let (net, timeout) = (present().map_err(Error::new)?.net, self.timeout.unwrap_or(FOR_EVER));
+        let (net, timeout) = (current_context().map_err(Error::new)?.net, self.timeout.unwrap_or(DEFAULT_TIMEOUT));
         Ok(Client { http: HttpClient::new(net, timeout), timeout })
     }
 }
@@ -153,7 +153,7 @@ impl RequestBuilder {
 
     /// How long it may take, in the place of the client's timeout.
     pub fn timeout(self, timeout: Duration) -> RequestBuilder {
-        let http = self.client.http.within(timeout);
+        let http = self.client.http.with_timeout(timeout);
         RequestBuilder { client: Client { http, timeout }, ..self }
     }
 
@@ -161,10 +161,10 @@ impl RequestBuilder {
     pub async fn send(self) -> Result<Response> {
         let request = self.request.body(self.body?).map_err(Error::new)?;
         let started = Instant::now();
-        let answer = self.client.http.execute(request).await;
-        answer.map(Response).map_err(|error| Error {
+        let response = self.client.http.execute(request).await;
+        response.map(Response).map_err(|error| Error {
             not_sent: matches!(error, CallError::NotSent(_)),
-            late: started.elapsed() >= self.client.timeout,
+            timed_out: started.elapsed() >= self.client.timeout,
             ..Error::new(error)
         })
     }

@@ -1,6 +1,8 @@
 //! What may be concluded from a request that was not answered as it was meant: [`Unavailable`] is how a node says it,
 //! [`CallError`] is what its caller concludes.
 
+#[doc(hidden)]
+pub use crate::compat::in_net_call::*;
 use axum::response::{IntoResponse, Response as Answer};
 use bytes::Bytes;
 use hyper::header::HeaderName;
@@ -48,15 +50,17 @@ impl From<CallError> for Unavailable {
 }
 
 /// Says, on a 503, whether the request may still take effect: `none` or `unknown`.
-pub const EFFECT: HeaderName = HeaderName::from_static("effect");
+pub const EFFECT_HEADER: HeaderName = HeaderName::from_static("effect");
 
 impl IntoResponse for Unavailable {
     fn into_response(self) -> Answer {
         let text = self.to_string();
         match self {
-            Unavailable::NoEffect(_) => (StatusCode::SERVICE_UNAVAILABLE, [(EFFECT, "none")], text).into_response(),
+            Unavailable::NoEffect(_) => {
+                (StatusCode::SERVICE_UNAVAILABLE, [(EFFECT_HEADER, "none")], text).into_response()
+            }
             Unavailable::MayTakeEffect(_) => {
-                (StatusCode::SERVICE_UNAVAILABLE, [(EFFECT, "unknown")], text).into_response()
+                (StatusCode::SERVICE_UNAVAILABLE, [(EFFECT_HEADER, "unknown")], text).into_response()
             }
             Unavailable::NotOffered(_) => (StatusCode::NOT_IMPLEMENTED, text).into_response(),
             Unavailable::NotCached => (StatusCode::GATEWAY_TIMEOUT, text).into_response(),
@@ -65,18 +69,18 @@ impl IntoResponse for Unavailable {
 }
 
 /// What may be concluded from any other answer: only one that says so had no effect.
-pub(crate) fn failure(response: &Response<Bytes>) -> CallError {
-    let reason = format!("{}: {}", response.status().as_u16(), body(response));
-    let none = response.headers().get(EFFECT).is_some_and(|effect| effect == "none");
+pub(crate) fn classify_failure(response: &Response<Bytes>) -> CallError {
+    let reason = format!("{}: {}", response.status().as_u16(), body_text(response));
+    let has_no_effect = response.headers().get(EFFECT_HEADER).is_some_and(|effect| effect == "none");
     match response.status() {
         StatusCode::UNPROCESSABLE_ENTITY | StatusCode::NOT_IMPLEMENTED => CallError::Refused(reason),
-        StatusCode::SERVICE_UNAVAILABLE if none => CallError::Refused(reason),
+        StatusCode::SERVICE_UNAVAILABLE if has_no_effect => CallError::Refused(reason),
         _ => CallError::Lost(reason),
     }
 }
 
 /// The text of an answer.
-pub(crate) fn body(response: &Response<Bytes>) -> String {
+pub(crate) fn body_text(response: &Response<Bytes>) -> String {
     String::from_utf8_lossy(response.body()).into_owned()
 }
 
@@ -87,14 +91,14 @@ mod tests {
     fn response(status: u16, effect: Option<&str>) -> Response<Bytes> {
         let mut response = Response::builder().status(status);
         if let Some(effect) = effect {
-            response = response.header(EFFECT, effect);
+            response = response.header(EFFECT_HEADER, effect);
         }
         response.body(Bytes::from_static(b"why")).expect("the status and header are valid")
     }
 
     #[test]
-    fn only_what_says_so_had_no_effect() {
-        for (status, effect, refused) in [
+    fn outcome_is_unknown_unless_the_response_rules_out_an_effect() {
+        for (status, effect, expect_refused) in [
             (503, Some("none"), true),
             (503, Some("unknown"), false),
             (503, None, false),
@@ -104,9 +108,9 @@ mod tests {
             (504, None, false),
             (200, None, false),
         ] {
-            let failure = failure(&response(status, effect));
-            assert_eq!(matches!(failure, CallError::Refused(_)), refused, "{status} {effect:?}: {failure}");
-            assert_eq!(matches!(failure, CallError::Lost(_)), !refused, "{status} {effect:?}: {failure}");
+            let failure = classify_failure(&response(status, effect));
+            assert_eq!(matches!(failure, CallError::Refused(_)), expect_refused, "{status} {effect:?}: {failure}");
+            assert_eq!(matches!(failure, CallError::Lost(_)), !expect_refused, "{status} {effect:?}: {failure}");
         }
     }
 }

@@ -14,15 +14,15 @@ use rand::Rng;
 use rand_chacha::ChaCha8Rng;
 use serde::{Deserialize, Serialize};
 
-use crate::net::packets::{Passage, Passages};
+use crate::net::packets::{LinkStates, Passage};
 use crate::net::traffic::Traffic;
-use crate::node::dice::dice;
+use crate::node::dice::labeled_rng;
 
 #[doc(hidden)]
 pub use crate::compat::conditions_aliases::*;
 
 /// How long TCP waits before it sends a lost segment again.
-pub(crate) const RETRANSMISSION: Duration = Duration::from_millis(200);
+pub(crate) const RETRANSMISSION_TIMEOUT: Duration = Duration::from_millis(200);
 
 /// How often which fault hits a message that is sent on one link in one direction, in thousandths.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -47,7 +47,7 @@ pub struct Conditions {
 impl Conditions {
     /// Both at once: the higher rate of each fault, and the lower bandwidth.
     #[must_use]
-    pub fn worse(self, other: Conditions) -> Conditions {
+    pub fn combine(self, other: Conditions) -> Conditions {
         Conditions {
             loss_permille: self.loss_permille.max(other.loss_permille),
             duplication_permille: self.duplication_permille.max(other.duplication_permille),
@@ -62,13 +62,13 @@ impl Conditions {
 
 /// What happens to one message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Fate {
+pub(crate) enum DeliveryOutcome {
     Delivered,
     Lost,
-    Doubled,
-    Overtaken,
+    Duplicated,
+    Reordered,
     /// A bit is flipped, chosen by this number.
-    Damaged(u32),
+    Corrupted(u32),
     /// It arrives so much later.
     Delayed(Duration),
     /// It arrives, and so much later again.
@@ -76,7 +76,7 @@ pub(crate) enum Fate {
 }
 
 /// How late a message is that is late, in milliseconds: some by less than a time-out, some by more than an election.
-const LATE_MS: std::ops::RangeInclusive<u64> = 50..=2500;
+const DELAY_RANGE_MS: std::ops::RangeInclusive<u64> = 50..=2500;
 
 /// How many messages on a link were hit by which fault.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -102,10 +102,10 @@ pub struct MessageFaultCounts {
 pub struct LinkConditions {
     seed: u64,
     /// Whether any link was ever set: perfect ones cost nothing.
-    impaired: Arc<AtomicBool>,
+    is_impaired: Arc<AtomicBool>,
     links: Arc<Mutex<Links>>,
     traffic: Traffic,
-    passages: Passages,
+    link_states: LinkStates,
 }
 
 /// By sender, then by receiver.
@@ -114,27 +114,27 @@ type Links = BTreeMap<String, BTreeMap<String, Link>>;
 #[derive(Debug)]
 struct Link {
     conditions: Conditions,
-    dice: ChaCha8Rng,
+    rng: ChaCha8Rng,
     counts: MessageFaultCounts,
     /// When all that was sent so far will have left, in simulated time.
-    free_at: Duration,
+    queue_drains_at: Duration,
 }
 
 impl LinkConditions {
     /// All links are perfect until [`LinkConditions::set`]. Each direction of each link draws from a random stream of its own, of `seed`.
     pub fn perfect(seed: u64) -> LinkConditions {
-        let (impaired, links, traffic, passages) = Default::default();
-        LinkConditions { seed, impaired, links, traffic, passages }
+        let (is_impaired, links, traffic, link_states) = Default::default();
+        LinkConditions { seed, is_impaired, links, traffic, link_states }
     }
 
     /// How packets of real programs pass from one host to another from now on, and what that adds to their latency. Those of simulated
     /// sockets have it from turmoil.
-    pub fn set_passage(&self, from: &str, to: &str, passage: Passage, delay: Duration) {
-        self.passages.set(from, to, passage, delay);
+    pub fn set_link_state(&self, from: &str, to: &str, state: Passage, delay: Duration) {
+        self.link_states.set(from, to, state, delay);
     }
 
-    pub(super) fn passages(&self) -> &Passages {
-        &self.passages
+    pub(super) fn link_states(&self) -> &LinkStates {
+        &self.link_states
     }
 
     /// What nodes say to one another on these links.
@@ -144,18 +144,18 @@ impl LinkConditions {
 
     /// Sets the conditions for messages from one host to another.
     pub fn set(&self, from: &str, to: &str, conditions: Conditions) {
-        self.impaired.store(true, Ordering::Relaxed);
+        self.is_impaired.store(true, Ordering::Relaxed);
         let mut links = self.links.lock().expect("the mutex is not poisoned");
         let link = links.entry(from.to_owned()).or_default().entry(to.to_owned()).or_insert_with(|| Link {
             conditions: Conditions::default(),
-            dice: dice(self.seed, &format!("weather {from} to {to}")),
+            rng: labeled_rng(self.seed, &format!("weather {from} to {to}")),
             counts: MessageFaultCounts::default(),
-            free_at: Duration::ZERO,
+            queue_drains_at: Duration::ZERO,
         });
         link.conditions = conditions;
         if conditions.bytes_per_s.is_none() {
             // What waited has left.
-            link.free_at = Duration::ZERO;
+            link.queue_drains_at = Duration::ZERO;
         }
     }
 
@@ -172,68 +172,70 @@ impl LinkConditions {
     }
 
     /// When so many bytes that are sent `now` will have left, behind all that was sent before; `None` if nothing holds them up.
-    pub(crate) fn queue(&self, from: &str, to: &str, size_bytes: usize, now: Duration) -> Option<Duration> {
+    pub(crate) fn enqueue(&self, from: &str, to: &str, size_bytes: usize, now: Duration) -> Option<Duration> {
         let mut links = self.impaired_links()?;
         let link = links.get_mut(from)?.get_mut(to)?;
         let bytes_per_s = u64::from(link.conditions.bytes_per_s?.max(1));
-        let takes_us = (size_bytes as u64).saturating_mul(1_000_000) / bytes_per_s;
-        link.free_at = link.free_at.max(now) + Duration::from_micros(takes_us);
+        let transmit_time_us = (size_bytes as u64).saturating_mul(1_000_000) / bytes_per_s;
+        link.queue_drains_at = link.queue_drains_at.max(now) + Duration::from_micros(transmit_time_us);
         link.counts.queued += 1;
-        Some(link.free_at)
+        Some(link.queue_drains_at)
     }
 
     /// Whether a link is narrow: when it is no more, what waited leaves at once.
-    pub(crate) fn is_narrow(&self, from: &str, to: &str) -> bool {
+    pub(crate) fn is_throttled(&self, from: &str, to: &str) -> bool {
         let links = self.impaired_links();
         let link = links.as_ref().and_then(|links| links.get(from)?.get(to));
         link.is_some_and(|link| link.conditions.bytes_per_s.is_some())
     }
 
     fn impaired_links(&self) -> Option<MutexGuard<'_, Links>> {
-        self.impaired.load(Ordering::Relaxed).then(|| self.links.lock().expect("the mutex is not poisoned"))
+        self.is_impaired.load(Ordering::Relaxed).then(|| self.links.lock().expect("the mutex is not poisoned"))
     }
 
     /// Draws what happens to a frame between nodes.
-    pub(crate) fn fate(&self, from: &str, to: &str) -> Fate {
-        self.draw(from, to, true).unwrap_or(Fate::Delivered)
+    pub(crate) fn outcome(&self, from: &str, to: &str) -> DeliveryOutcome {
+        self.sample_outcome(from, to, true).unwrap_or(DeliveryOutcome::Delivered)
     }
 
     /// Draws whether TCP must send a segment again.
-    pub(crate) fn retransmits(&self, from: &str, to: &str) -> bool {
-        matches!(self.draw(from, to, false), Some(Fate::Lost | Fate::Damaged(_)))
+    pub(crate) fn sample_retransmission(&self, from: &str, to: &str) -> bool {
+        matches!(self.sample_outcome(from, to, false), Some(DeliveryOutcome::Lost | DeliveryOutcome::Corrupted(_)))
     }
 
     /// Of a segment of TCP, which is no frame, nobody ever sees that it was doubled or overtaken: it is not counted.
-    fn draw(&self, from: &str, to: &str, framed: bool) -> Option<Fate> {
+    fn sample_outcome(&self, from: &str, to: &str, is_framed: bool) -> Option<DeliveryOutcome> {
         let mut links = self.impaired_links()?;
-        let Link { conditions, dice, counts, .. } = links.get_mut(from)?.get_mut(to)?;
+        let Link { conditions, rng, counts, .. } = links.get_mut(from)?.get_mut(to)?;
         if *conditions == Conditions::default() {
             return None;
         }
-        let mut happens = |permille: u16, count: &mut u64, seen: bool| {
-            let happens = dice.random_range(0..1000) < permille;
-            *count += u64::from(happens && seen);
-            happens
+        let mut fault_occurs = |permille: u16, count: &mut u64, is_observable: bool| {
+            let fault_occurs = rng.random_range(0..1000) < permille;
+            *count += u64::from(fault_occurs && is_observable);
+            fault_occurs
         };
-        Some(if happens(conditions.loss_permille, &mut counts.lost, true) {
-            Fate::Lost
-        } else if happens(conditions.duplication_permille, &mut counts.doubled, framed) {
-            Fate::Doubled
-        } else if happens(conditions.reordering_permille, &mut counts.overtaken, framed) {
-            Fate::Overtaken
-        } else if happens(conditions.corruption_permille, &mut counts.damaged, true) {
-            Fate::Damaged(dice.random())
-        } else if framed
+        Some(if fault_occurs(conditions.loss_permille, &mut counts.lost, true) {
+            DeliveryOutcome::Lost
+        } else if fault_occurs(conditions.duplication_permille, &mut counts.doubled, is_framed) {
+            DeliveryOutcome::Duplicated
+        } else if fault_occurs(conditions.reordering_permille, &mut counts.overtaken, is_framed) {
+            DeliveryOutcome::Reordered
+        } else if fault_occurs(conditions.corruption_permille, &mut counts.damaged, true) {
+            DeliveryOutcome::Corrupted(rng.random())
+        } else if is_framed
             && conditions.delay_permille > 0
-            && happens(conditions.delay_permille, &mut counts.delayed, true)
+            && fault_occurs(conditions.delay_permille, &mut counts.delayed, true)
         {
             // Where no message is late nothing is drawn for it: a stored plan goes on as it did.
-            Fate::Delayed(Duration::from_millis(dice.random_range(LATE_MS)))
-        } else if framed && conditions.echo_permille > 0 && happens(conditions.echo_permille, &mut counts.echoed, true)
+            DeliveryOutcome::Delayed(Duration::from_millis(rng.random_range(DELAY_RANGE_MS)))
+        } else if is_framed
+            && conditions.echo_permille > 0
+            && fault_occurs(conditions.echo_permille, &mut counts.echoed, true)
         {
-            Fate::Echoed(Duration::from_millis(dice.random_range(LATE_MS)))
+            DeliveryOutcome::Echoed(Duration::from_millis(rng.random_range(DELAY_RANGE_MS)))
         } else {
-            Fate::Delivered
+            DeliveryOutcome::Delivered
         })
     }
 }
@@ -242,40 +244,40 @@ impl LinkConditions {
 mod tests {
     use std::time::Duration;
 
-    use super::{Conditions, Fate, LinkConditions};
+    use super::{Conditions, DeliveryOutcome, LinkConditions};
 
     #[test]
-    fn each_direction_has_its_own_weather_and_its_own_dice() {
+    fn each_direction_has_independent_conditions_and_rng() {
         let links = LinkConditions::perfect(7);
         links.set("a", "b", Conditions { loss_permille: 500, ..Conditions::default() });
-        let fates = |links: &LinkConditions| (0..100).map(|_| links.fate("a", "b")).collect::<Vec<_>>();
-        let first = fates(&links);
-        let lost = first.iter().filter(|fate| **fate == Fate::Lost).count();
-        assert!((30..70).contains(&lost), "{lost} of 100");
-        assert_eq!(links.fault_counts("a", "b").lost, lost as u64);
-        assert_eq!(links.fate("b", "a"), Fate::Delivered);
-        let again = LinkConditions::perfect(7);
-        again.set("b", "a", Conditions { loss_permille: 500, ..Conditions::default() });
-        again.set("a", "b", Conditions { loss_permille: 500, ..Conditions::default() });
-        assert_eq!(fates(&again), first);
+        let sample_outcomes = |links: &LinkConditions| (0..100).map(|_| links.outcome("a", "b")).collect::<Vec<_>>();
+        let first_outcomes = sample_outcomes(&links);
+        let lost_count = first_outcomes.iter().filter(|fate| **fate == DeliveryOutcome::Lost).count();
+        assert!((30..70).contains(&lost_count), "{lost_count} of 100");
+        assert_eq!(links.fault_counts("a", "b").lost, lost_count as u64);
+        assert_eq!(links.outcome("b", "a"), DeliveryOutcome::Delivered);
+        let same_seed_links = LinkConditions::perfect(7);
+        same_seed_links.set("b", "a", Conditions { loss_permille: 500, ..Conditions::default() });
+        same_seed_links.set("a", "b", Conditions { loss_permille: 500, ..Conditions::default() });
+        assert_eq!(sample_outcomes(&same_seed_links), first_outcomes);
     }
 
     #[test]
-    fn bytes_queue_on_a_narrow_link_until_it_is_wide_again() {
+    fn data_queues_until_the_bandwidth_limit_is_removed() {
         let (links, second) = (LinkConditions::perfect(7), Duration::from_secs(1));
-        assert_eq!(links.queue("a", "b", 1000, second), None);
+        assert_eq!(links.enqueue("a", "b", 1000, second), None);
         links.set("a", "b", Conditions { bytes_per_s: Some(500), ..Conditions::default() });
-        assert_eq!(links.queue("a", "b", 1000, second), Some(3 * second));
+        assert_eq!(links.enqueue("a", "b", 1000, second), Some(3 * second));
         assert_eq!(
-            links.queue("a", "b", 500, 2 * second),
+            links.enqueue("a", "b", 500, 2 * second),
             Some(4 * second),
             "a message queues behind earlier messages"
         );
-        assert_eq!(links.queue("b", "a", 500, second), None, "each direction has its own queue");
+        assert_eq!(links.enqueue("b", "a", 500, second), None, "each direction has its own queue");
         links.set("a", "b", Conditions::default());
-        assert!(!links.is_narrow("a", "b"));
+        assert!(!links.is_throttled("a", "b"));
         assert_eq!(links.fault_counts("a", "b").queued, 2);
         links.set("a", "b", Conditions { bytes_per_s: Some(500), ..Conditions::default() });
-        assert_eq!(links.queue("a", "b", 500, 2 * second), Some(3 * second), "the queue has drained by then");
+        assert_eq!(links.enqueue("a", "b", 500, 2 * second), Some(3 * second), "the queue has drained by then");
     }
 }

@@ -10,18 +10,18 @@ use tokio::task::spawn_local;
 use tokio::time::sleep;
 use turmoil::net::UdpSocket;
 
-use super::conditions::Fate;
+use super::conditions::DeliveryOutcome;
 use super::message_log::{Connection, MessageEvent, now};
-use super::{Net, Segment, World};
+use super::{Backend, Net, SegmentState};
 
 /// The longest message that is received whole.
-const LONGEST_BYTES: usize = 32 << 20;
+const MAX_DATAGRAM_BYTES: usize = 32 << 20;
 
 /// How much later a message arrives that the next one overtakes.
-pub(super) const OVERTAKEN: Duration = Duration::from_millis(20);
+pub(super) const REORDER_DELAY: Duration = Duration::from_millis(20);
 
 /// Before each message stands its exchange: two bytes for the number, one for the side.
-const HEAD_BYTES: usize = 3;
+const HEADER_BYTES: usize = 3;
 
 /// By what the record of the network finds the arrival of a message, and the answer to a question.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -44,13 +44,13 @@ struct Socket {
 
 thread_local! {
     /// Where messages arrive. Memory that nothing was written to yet takes no room.
-    static ARRIVED: RefCell<Vec<u8>> = RefCell::new(vec![0; LONGEST_BYTES]);
+    static RECEIVE_BUFFER: RefCell<Vec<u8>> = RefCell::new(vec![0; MAX_DATAGRAM_BYTES]);
 }
 
 impl Net {
     /// Takes messages on `port`, or on a free one if that is 0. There are none on real sockets.
     pub async fn datagrams(&self, port: u16) -> io::Result<Datagrams> {
-        if let World::Real(_) = self.world {
+        if let Backend::Real(_) = self.backend {
             return Err(io::Error::new(io::ErrorKind::Unsupported, "datagrams are supported only in a simulation"));
         }
         let udp = UdpSocket::bind(("0.0.0.0", port)).await?;
@@ -64,52 +64,62 @@ impl Datagrams {
         self.0.udp.local_addr().map_or(0, |address| address.port())
     }
 
-    /// Sends `bytes`, which leave after `latency`. `says` is what the record of the network shows in their place.
-    pub fn send(&self, to: (&Arc<str>, u16), exchange: Exchange, bytes: &[u8], says: &[u8], latency: Duration) {
+    /// Sends `bytes`, which leave after `latency`. `display_bytes` is what the record of the network shows in their
+    /// place.
+    pub fn send(
+        &self,
+        to: (&Arc<str>, u16),
+        exchange: Exchange,
+        bytes: &[u8],
+        display_bytes: &[u8],
+        latency: Duration,
+    ) {
         let (Socket { net, .. }, host) = (&*self.0, to.0);
-        let Exchange { number, is_answer } = exchange;
-        let connection = Connection { port: number, dialled: !is_answer };
-        let mut said = says.to_vec();
-        said.resize(bytes.len(), b' ');
+        let Exchange { number, is_answer: is_response } = exchange;
+        let connection = Connection { port: number, is_initiator: !is_response };
+        let mut logged_bytes = display_bytes.to_vec();
+        logged_bytes.resize(bytes.len(), b' ');
         // A checksum finds what is damaged, and it is thrown away.
-        let (what, late) = match net.fate(host) {
-            Fate::Lost | Fate::Damaged(_) => (MessageEvent::Lose, Vec::new()),
-            Fate::Delivered => (MessageEvent::Send, vec![Duration::ZERO]),
-            Fate::Doubled => (MessageEvent::Send, vec![Duration::ZERO; 2]),
-            Fate::Overtaken => (MessageEvent::Send, vec![OVERTAKEN]),
-            Fate::Delayed(delay) => (MessageEvent::Send, vec![delay]),
-            Fate::Echoed(delay) => (MessageEvent::Send, vec![Duration::ZERO, delay]),
+        let (event, delays) = match net.sample_frame_outcome(host) {
+            DeliveryOutcome::Lost | DeliveryOutcome::Corrupted(_) => (MessageEvent::Lose, Vec::new()),
+            DeliveryOutcome::Delivered => (MessageEvent::Send, vec![Duration::ZERO]),
+            DeliveryOutcome::Duplicated => (MessageEvent::Send, vec![Duration::ZERO; 2]),
+            DeliveryOutcome::Reordered => (MessageEvent::Send, vec![REORDER_DELAY]),
+            DeliveryOutcome::Delayed(delay) => (MessageEvent::Send, vec![delay]),
+            DeliveryOutcome::Echoed(delay) => (MessageEvent::Send, vec![Duration::ZERO, delay]),
         };
-        net.note(&net.me, host, connection, what, &said);
-        let leaves_at = self.queue(host, bytes.len());
-        let packet: Rc<[u8]> = [&number.to_le_bytes()[..], &[u8::from(is_answer)], bytes].concat().into();
-        for late in late {
-            self.clone().depart((host.clone(), to.1), packet.clone(), leaves_at, latency + late);
+        net.record_event(&net.local_host, host, connection, event, &logged_bytes);
+        let departure_time = self.enqueue(host, bytes.len());
+        let packet: Rc<[u8]> = [&number.to_le_bytes()[..], &[u8::from(is_response)], bytes].concat().into();
+        for delays in delays {
+            self.clone().schedule_send((host.clone(), to.1), packet.clone(), departure_time, latency + delays);
         }
     }
 
     /// Until when a narrow link makes a message wait for those before it.
-    fn queue(&self, to: &str, size_bytes: usize) -> Option<Duration> {
-        let World::Simulated { links, .. } = &self.0.net.world else { return None };
-        links.queue(&self.0.net.me, to, size_bytes, now())
+    fn enqueue(&self, to: &str, size_bytes: usize) -> Option<Duration> {
+        let Backend::Simulated { links, .. } = &self.0.net.backend else { return None };
+        links.enqueue(&self.0.net.local_host, to, size_bytes, now())
     }
 
     /// Sends it so long after it has left the queue, which it does at once when the link is wide again.
-    fn depart(self, to: (Arc<str>, u16), packet: Rc<[u8]>, leaves_at: Option<Duration>, after: Duration) {
+    fn schedule_send(self, to: (Arc<str>, u16), packet: Rc<[u8]>, departure_time: Option<Duration>, delay: Duration) {
         let (net, host) = (self.0.net.clone(), to.0.clone());
-        let leave = move || {
+        let send_now = move || {
             // Nobody is notified of a message that does not arrive.
             let _ = self.0.udp.try_send_to(&packet, (&*to.0, to.1));
         };
-        if after.is_zero() && leaves_at.is_none() {
-            return leave();
+        if delay.is_zero() && departure_time.is_none() {
+            return send_now();
         }
         spawn_local(async move {
-            while let Some(Segment::Queues(_, look)) = leaves_at.map(|leaves_at| net.still_queues(&host, leaves_at)) {
-                look.await;
+            while let Some(SegmentState::Queued(_, poll_timer)) =
+                departure_time.map(|departure_time| net.check_queue(&host, departure_time))
+            {
+                poll_timer.await;
             }
-            sleep(after).await;
-            leave();
+            sleep(delay).await;
+            send_now();
         });
     }
 
@@ -117,20 +127,20 @@ impl Datagrams {
     pub async fn receive(&self) -> io::Result<(Arc<str>, Vec<u8>)> {
         loop {
             self.0.udp.readable().await?;
-            if let Some(message) = ARRIVED.with_borrow_mut(|buffer| self.take(buffer)) {
+            if let Some(message) = RECEIVE_BUFFER.with_borrow_mut(|buffer| self.try_receive(buffer)) {
                 return Ok(message);
             }
         }
     }
 
     /// What has arrived, if it is a message.
-    fn take(&self, buffer: &mut [u8]) -> Option<(Arc<str>, Vec<u8>)> {
+    fn try_receive(&self, buffer: &mut [u8]) -> Option<(Arc<str>, Vec<u8>)> {
         let Socket { udp, net } = &*self.0;
         let (size_bytes, address) = udp.try_recv_from(buffer).ok()?;
-        let (head, bytes) = buffer[..size_bytes].split_first_chunk::<HEAD_BYTES>()?;
+        let (header, bytes) = buffer[..size_bytes].split_first_chunk::<HEADER_BYTES>()?;
         let from: Arc<str> = turmoil::reverse_lookup(address.ip()).unwrap_or_else(|| address.ip().to_string()).into();
-        let connection = Connection { port: u16::from_le_bytes([head[0], head[1]]), dialled: head[2] == 0 };
-        net.note(&from, &net.me, connection, MessageEvent::Deliver, bytes);
+        let connection = Connection { port: u16::from_le_bytes([header[0], header[1]]), is_initiator: header[2] == 0 };
+        net.record_event(&from, &net.local_host, connection, MessageEvent::Deliver, bytes);
         Some((from, bytes.to_vec()))
     }
 }

@@ -24,7 +24,7 @@ use crate::node::{HTTP_PORT, NodeError, spawn};
 /// Serves `router` on [`HTTP_PORT`] until the host is stopped.
 pub async fn serve(net: &Net, router: Router) -> Result<(), NodeError> {
     let listener = net.listen(HTTP_PORT).await?;
-    let router = match net.page.clone() {
+    let router = match net.index_page.clone() {
         Some(page) => router.merge(Router::new().route("/", get(async move || page.to_string()))),
         None => router,
     };
@@ -36,7 +36,7 @@ pub async fn serve(net: &Net, router: Router) -> Result<(), NodeError> {
 pub(crate) async fn serve_on(
     listener: &Listener,
     router: Router,
-    tells_date: bool,
+    send_date_header: bool,
     spawn: impl Fn(LocalBoxFuture<'static, ()>),
 ) -> io::Result<()> {
     loop {
@@ -44,7 +44,7 @@ pub(crate) async fn serve_on(
         let service = TowerToHyperService::new(router.clone());
         spawn(Box::pin(async move {
             let mut server = hyper::server::conn::http1::Builder::new();
-            server.auto_date_header(tells_date);
+            server.auto_date_header(send_date_header);
             if let Err(error) = server.serve_connection(TokioIo::new(stream), service).await {
                 tracing::debug!("connection closed: {error}");
             }
@@ -57,7 +57,7 @@ pub(crate) async fn serve_on(
 pub struct Client {
     net: Net,
     port: u16,
-    deadline: Duration,
+    timeout: Duration,
     connections: BTreeMap<Arc<str>, SendRequest<Full<Bytes>>>,
     /// The maximum size of a response body in bytes, and the error for a larger body.
     body_limit: Option<(usize, CallError)>,
@@ -66,16 +66,9 @@ pub struct Client {
 }
 
 impl Client {
-    /// A client whose calls take at most `deadline`.
-    pub fn new(net: Net, deadline: Duration) -> Client {
-        Client {
-            net,
-            port: HTTP_PORT,
-            deadline,
-            connections: BTreeMap::new(),
-            body_limit: None,
-            notes: BTreeMap::new(),
-        }
+    /// A client whose calls take at most `timeout`.
+    pub fn new(net: Net, timeout: Duration) -> Client {
+        Client { net, port: HTTP_PORT, timeout, connections: BTreeMap::new(), body_limit: None, notes: BTreeMap::new() }
     }
 
     /// The same, for servers that listen on another port than [`HTTP_PORT`].
@@ -93,30 +86,27 @@ impl Client {
     /// Another client of the same host, with connections of its own, to ask side by side.
     #[must_use]
     pub fn fork(&self) -> Client {
-        Client {
-            body_limit: self.body_limit.clone(),
-            ..Client::new(self.net.clone(), self.deadline).on_port(self.port)
-        }
+        Client { body_limit: self.body_limit.clone(), ..Client::new(self.net.clone(), self.timeout).on_port(self.port) }
     }
 
     /// Sends `request` to `node` and awaits the whole answer.
     pub async fn call(&mut self, node: &Arc<str>, request: Request<Full<Bytes>>) -> Result<Response<Bytes>, CallError> {
         let started = tokio::time::Instant::now();
-        let mut connection = self.connection(node).await?;
-        let left = self.deadline.saturating_sub(started.elapsed());
+        let mut connection = self.take_connection(node).await?;
+        let remaining = self.timeout.saturating_sub(started.elapsed());
         let exchange = async {
             let response = connection.send_request(request).await?;
             let (head, body) = response.into_parts();
             Ok::<_, hyper::Error>(self.read_body(body).await?.map(|body| Response::from_parts(head, body)))
         };
-        match tokio::time::timeout(left, exchange).await {
+        match tokio::time::timeout(remaining, exchange).await {
             Ok(Ok(response)) => {
                 let response = response?;
                 self.connections.insert(node.clone(), connection);
                 Ok(response)
             }
             Ok(Err(error)) => Err(CallError::Lost(format!("the connection to {node} broke: {error}"))),
-            Err(_) => Err(CallError::Lost(format!("{node} did not answer within {:?}", self.deadline))),
+            Err(_) => Err(CallError::Lost(format!("{node} did not answer within {:?}", self.timeout))),
         }
     }
 
@@ -136,13 +126,13 @@ impl Client {
     }
 
     /// A connection that is ready to send; it is the caller's, so that one that failed is never used again.
-    async fn connection(&mut self, node: &Arc<str>) -> Result<SendRequest<Full<Bytes>>, CallError> {
+    async fn take_connection(&mut self, node: &Arc<str>) -> Result<SendRequest<Full<Bytes>>, CallError> {
         if let Some(mut connection) = self.connections.remove(node)
             && connection.ready().await.is_ok()
         {
             return Ok(connection);
         }
-        let stream = self.net.connect(node, self.port, self.deadline).await?;
+        let stream = self.net.connect(node, self.port, self.timeout).await?;
         handshake(stream).await.map_err(|error| CallError::NotSent(format!("no HTTP with {node}: {error}")))
     }
 }

@@ -28,15 +28,15 @@ use crate::node::HTTP_PORT;
 #[derive(Clone, Debug)]
 pub struct HttpClient {
     net: Net,
-    deadline: Duration,
+    timeout: Duration,
     /// Those that nobody uses, by the port that they ask.
-    free: Arc<Mutex<BTreeMap<u16, Vec<Client>>>>,
+    idle_clients: Arc<Mutex<BTreeMap<u16, Vec<Client>>>>,
 }
 
 impl HttpClient {
-    /// A client whose requests take at most `deadline`.
-    pub fn new(net: Net, deadline: Duration) -> HttpClient {
-        HttpClient { net, deadline, free: Arc::default() }
+    /// A client whose requests take at most `timeout`.
+    pub fn new(net: Net, timeout: Duration) -> HttpClient {
+        HttpClient { net, timeout, idle_clients: Arc::default() }
     }
 
     /// Sends a request to the host and the port of its URI, `http://n2:8080/path`, and awaits the whole answer. It is sent once, and
@@ -52,20 +52,20 @@ impl HttpClient {
         if let (false, Ok(name)) = (head.headers.contains_key(HOST), HeaderValue::from_str(authority.as_str())) {
             head.headers.insert(HOST, name);
         }
-        let free = self.free().get_mut(&port).and_then(Vec::pop);
-        let mut client = free.unwrap_or_else(|| Client::new(self.net.clone(), self.deadline).on_port(port));
-        let answer = client.call(&host, Request::from_parts(head, Full::from(body.into()))).await;
-        self.free().entry(port).or_default().push(client);
-        answer
+        let idle_client = self.lock_idle_clients().get_mut(&port).and_then(Vec::pop);
+        let mut client = idle_client.unwrap_or_else(|| Client::new(self.net.clone(), self.timeout).on_port(port));
+        let response = client.call(&host, Request::from_parts(head, Full::from(body.into()))).await;
+        self.lock_idle_clients().entry(port).or_default().push(client);
+        response
     }
 
-    /// A client with connections of its own whose requests take at most `deadline`.
-    pub(crate) fn within(&self, deadline: Duration) -> HttpClient {
-        HttpClient::new(self.net.clone(), deadline)
+    /// A client with connections of its own whose requests take at most `timeout`.
+    pub(crate) fn with_timeout(&self, timeout: Duration) -> HttpClient {
+        HttpClient::new(self.net.clone(), timeout)
     }
 
-    fn free(&self) -> MutexGuard<'_, BTreeMap<u16, Vec<Client>>> {
-        self.free.lock().expect("the mutex is not poisoned")
+    fn lock_idle_clients(&self) -> MutexGuard<'_, BTreeMap<u16, Vec<Client>>> {
+        self.idle_clients.lock().expect("the mutex is not poisoned")
     }
 }
 
@@ -79,26 +79,26 @@ mod tests {
     use crate::node::{Node, NodeFuture};
     use crate::test_cluster::Cluster;
 
-    fn greeter(node: Node) -> NodeFuture {
+    fn start_hello_server(node: Node) -> NodeFuture {
         let router = Router::new().route("/hello", get(|| async { "hello" }));
         Box::pin(async move { serve(&node.net, router).await })
     }
 
     #[test]
-    fn asks_several_at_once_and_says_what_had_no_effect() {
-        let mut cluster = Cluster::start(2, greeter);
-        let ask = |http: HttpClient, uri: &'static str| async move {
-            let answer = http.execute(Request::get(uri).body("").expect("the request is well formed")).await?;
-            Ok::<_, CallError>((answer.status().as_u16(), answer.into_body()))
+    fn sends_concurrent_requests_and_reports_unsent_requests() {
+        let mut cluster = Cluster::start(2, start_hello_server);
+        let fetch = |http: HttpClient, uri: &'static str| async move {
+            let response = http.execute(Request::get(uri).body("").expect("the request is well formed")).await?;
+            Ok::<_, CallError>((response.status().as_u16(), response.into_body()))
         };
-        let answers = cluster.ask(|net| async move {
+        let responses = cluster.run_client(|net| async move {
             let http = HttpClient::new(net, Duration::from_secs(1));
-            let (one, two) =
-                futures::join!(ask(http.clone(), "http://n1/hello"), ask(http.clone(), "http://n2:80/hello?x=1"));
-            [one, two, ask(http.clone(), "http://n1:81/hello").await, ask(http, "/hello").await]
+            let (first, second) =
+                futures::join!(fetch(http.clone(), "http://n1/hello"), fetch(http.clone(), "http://n2:80/hello?x=1"));
+            [first, second, fetch(http.clone(), "http://n1:81/hello").await, fetch(http, "/hello").await]
         });
         let hello = Ok((200, Bytes::from_static(b"hello")));
-        assert_eq!(answers[..2], [hello.clone(), hello]);
-        assert!(answers[2..].iter().all(|answer| matches!(answer, Err(CallError::NotSent(_)))), "{answers:?}");
+        assert_eq!(responses[..2], [hello.clone(), hello]);
+        assert!(responses[2..].iter().all(|response| matches!(response, Err(CallError::NotSent(_)))), "{responses:?}");
     }
 }

@@ -11,12 +11,12 @@ use hyper::{Method, Request, StatusCode};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use crate::net::call::{CallError, failure};
+use crate::net::call::{CallError, classify_failure};
 use crate::net::http::Client;
 
 /// An answer that is this value.
 #[doc(hidden)]
-pub fn answer(value: &impl Serialize) -> Response {
+pub fn response(value: &impl Serialize) -> Response {
     let json = serde_json::to_string(value).expect("the response serializes to JSON");
     ([(header::CONTENT_TYPE, "application/json")], json).into_response()
 }
@@ -32,7 +32,7 @@ pub async fn call<T: DeserializeOwned>(
     let request = Request::builder().method(method).uri(path).header(HOST, node.as_ref()).body(Full::new(body.into()));
     let response = http.call(node, request.map_err(|error| CallError::NotSent(error.to_string()))?).await?;
     if !response.status().is_success() && response.status() != StatusCode::CONFLICT {
-        return Err(failure(&response));
+        return Err(classify_failure(&response));
     }
     serde_json::from_slice(response.body()).map_err(|error| CallError::Lost(format!("unreadable answer: {error}")))
 }

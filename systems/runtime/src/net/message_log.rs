@@ -27,7 +27,7 @@ pub enum MessageEvent {
 
 impl MessageEvent {
     /// Whether it hands something to the network that may arrive.
-    pub fn departs(self) -> bool {
+    pub fn is_departure(self) -> bool {
         matches!(self, MessageEvent::Connect | MessageEvent::Send)
     }
 }
@@ -57,7 +57,7 @@ pub(crate) struct Connection {
     /// See [`Message::port`].
     pub(crate) port: u16,
     /// See [`Message::dialled`].
-    pub(crate) dialled: bool,
+    pub(crate) is_initiator: bool,
 }
 
 /// All that crossed the network of a run, in the order in which it happened.
@@ -75,43 +75,43 @@ pub struct Recorder(Arc<Mutex<(MessageLog, MessageContents)>>);
 
 impl Recorder {
     /// Notes one entry, at the present simulated time.
-    pub(crate) fn note(
+    pub(crate) fn record(
         &self,
         from: &Arc<str>,
         to: &Arc<str>,
         connection: Connection,
-        what: MessageEvent,
+        event: MessageEvent,
         bytes: &[u8],
     ) {
-        self.note_at(now(), from, to, connection, what, bytes);
+        self.record_at(now(), from, to, connection, event, bytes);
     }
 
     /// The same for what happens between two steps of the simulation, at a time that is not before that of the last entry.
-    pub(crate) fn note_at(
+    pub(crate) fn record_at(
         &self,
         time: Duration,
         from: &Arc<str>,
         to: &Arc<str>,
         connection: Connection,
-        what: MessageEvent,
+        event: MessageEvent,
         bytes: &[u8],
     ) {
         let time_ns = u64::try_from(time.as_nanos()).unwrap_or(u64::MAX);
-        let mut recorded = self.0.lock().expect("the mutex is not poisoned");
-        let (log, contents) = &mut *recorded;
-        let (from, to) = (log.host(from), log.host(to));
+        let mut guard = self.0.lock().expect("the mutex is not poisoned");
+        let (log, contents) = &mut *guard;
+        let (from, to) = (log.intern_host(from), log.intern_host(to));
         let size_bytes = u32::try_from(bytes.len()).unwrap_or(u32::MAX);
-        let Connection { port, dialled } = connection;
-        log.messages.push(Message { time_ns, from, to, port, dialled, what, size_bytes });
-        if matches!(what, MessageEvent::Send | MessageEvent::Lose) {
-            contents.keep(bytes);
+        let Connection { port, is_initiator } = connection;
+        log.messages.push(Message { time_ns, from, to, port, dialled: is_initiator, what: event, size_bytes });
+        if matches!(event, MessageEvent::Send | MessageEvent::Lose) {
+            contents.store_prefix(bytes);
         }
     }
 
     /// Keeps all bytes of the last entry, and not only their beginning.
-    pub(crate) fn keep_whole(&self, bytes: &[u8]) {
+    pub(crate) fn store_full_payload(&self, bytes: &[u8]) {
         let (log, contents) = &mut *self.0.lock().expect("the mutex is not poisoned");
-        contents.keep_whole(log.messages.len() - 1, bytes);
+        contents.store_full_payload(log.messages.len() - 1, bytes);
     }
 
     /// Takes the log out; what follows goes into a new one.
@@ -136,12 +136,12 @@ impl Recorder {
 }
 
 impl MessageLog {
-    fn host(&mut self, name: &Arc<str>) -> u16 {
-        let at = self.hosts.iter().position(|host| host == name).unwrap_or_else(|| {
+    fn intern_host(&mut self, name: &Arc<str>) -> u16 {
+        let index = self.hosts.iter().position(|host| host == name).unwrap_or_else(|| {
             self.hosts.push(name.clone());
             self.hosts.len() - 1
         });
-        u16::try_from(at).expect("a cluster has fewer than 65,536 hosts")
+        u16::try_from(index).expect("a cluster has fewer than 65,536 hosts")
     }
 }
 

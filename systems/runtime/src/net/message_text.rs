@@ -5,69 +5,73 @@
 
 use serde_json::{Map, Value};
 
-use super::frame::{self, HEAD_BYTES};
+use super::frame::{self, HEADER_BYTES};
+#[doc(hidden)]
+pub use crate::compat::in_net_message_text::*;
 
 /// What is between several messages that were sent as one.
-const BETWEEN: &str = " · ";
+const SEPARATOR: &str = " · ";
 
 /// The text of a message, of which the end may be missing; `None` where its form is not known.
-pub fn text(bytes: &[u8]) -> Option<String> {
-    frames(bytes).or_else(|| redis(bytes)).or_else(|| http(bytes)).or_else(|| json(bytes))
+pub fn format_message(bytes: &[u8]) -> Option<String> {
+    format_frames(bytes).or_else(|| format_redis(bytes)).or_else(|| format_http(bytes)).or_else(|| format_json(bytes))
 }
 
-fn frames(mut bytes: &[u8]) -> Option<String> {
+fn format_frames(mut bytes: &[u8]) -> Option<String> {
     let mut texts = Vec::new();
-    while let Some(length_bytes) = frame::length_bytes(bytes) {
-        let body = &bytes[HEAD_BYTES..];
-        let Some(whole) = body.get(..length_bytes) else {
-            texts.push(torn(body));
+    while let Some(length_bytes) = frame::body_length(bytes) {
+        let body = &bytes[HEADER_BYTES..];
+        let Some(complete_body) = body.get(..length_bytes) else {
+            texts.push(format_truncated_frame(body));
             break;
         };
-        texts.push(serde_json::from_slice(whole).map_or_else(|_| "damaged".to_owned(), |value| framed(&value)));
+        texts.push(
+            serde_json::from_slice(complete_body).map_or_else(|_| "damaged".to_owned(), |value| format_frame(&value)),
+        );
         bytes = &body[length_bytes..];
     }
-    (!texts.is_empty()).then(|| texts.join(BETWEEN))
+    (!texts.is_empty()).then(|| texts.join(SEPARATOR))
 }
 
 /// What a frame on a link between nodes carries, without the number by which a reply finds its request.
-fn framed(frame: &Value) -> String {
-    let carried = frame.as_object().and_then(|one| one.iter().next());
-    match carried.map(|(name, carried)| (name.as_str(), carried)) {
+fn format_frame(frame: &Value) -> String {
+    let payload = frame.as_object().and_then(|fields| fields.iter().next());
+    match payload.map(|(name, payload)| (name.as_str(), payload)) {
         Some(("Hello", _)) => "hello".to_owned(),
-        Some(("Tell", message)) => plain(message),
-        Some(("Ask", Value::Array(asked))) if asked.len() == 2 => plain(&asked[1]),
-        Some(("Reply", Value::Array(reply))) if reply.len() == 2 => format!("→ {}", plain(&reply[1])),
-        _ => plain(frame),
+        Some(("Tell", message)) => format_value(message),
+        Some(("Ask", Value::Array(request))) if request.len() == 2 => format_value(&request[1]),
+        Some(("Reply", Value::Array(reply))) if reply.len() == 2 => format!("→ {}", format_value(&reply[1])),
+        _ => format_value(frame),
     }
 }
 
 /// A value without the marks that only a program needs.
-fn plain(value: &Value) -> String {
+fn format_value(value: &Value) -> String {
     match value {
         Value::Null => "nothing".to_owned(),
         Value::Bool(true) => "yes".to_owned(),
         Value::Bool(false) => "no".to_owned(),
         Value::Number(number) => number.to_string(),
-        Value::String(text) => named(text),
+        Value::String(text) => format_string(text),
         Value::Array(items) if items.is_empty() => "nothing".to_owned(),
-        Value::Array(items) => items.iter().map(plain).collect::<Vec<_>>().join(" "),
-        Value::Object(fields) => object(fields),
+        Value::Array(items) => items.iter().map(format_value).collect::<Vec<_>>().join(" "),
+        Value::Object(fields) => format_object(fields),
     }
 }
 
 /// A variant of a message with what it holds, or the fields of a record.
-fn object(fields: &Map<String, Value>) -> String {
-    let mut texts = fields.iter().map(|(name, value)| format!("{} {}", spaced(name), plain(value)));
+fn format_object(fields: &Map<String, Value>) -> String {
+    let mut texts = fields.iter().map(|(name, value)| format!("{} {}", identifier_to_words(name), format_value(value)));
     match texts.next() {
         None => "nothing".to_owned(),
-        Some(first) => texts.fold(first, |all, text| format!("{all}, {text}")),
+        Some(first) => texts.fold(first, |joined, text| format!("{joined}, {text}")),
     }
 }
 
 /// A url without what all urls of a run have in common; the name of a variant in small letters.
-fn named(text: &str) -> String {
+fn format_string(text: &str) -> String {
     if text.starts_with('*')
-        && let Some(command) = redis(text.as_bytes())
+        && let Some(command) = format_redis(text.as_bytes())
     {
         return command;
     }
@@ -79,63 +83,64 @@ fn named(text: &str) -> String {
 }
 
 /// `AppendEntries` as `append entries`, `last_term` as `last term`; any other word as it is.
-fn spaced(name: &str) -> String {
+fn identifier_to_words(name: &str) -> String {
     // messages have kept the name that incarnations had in version 0.1.0
     if name == "life" {
         return "incarnation".to_owned();
     }
     let mut text = String::new();
-    for (at, letter) in name.char_indices() {
-        match letter {
+    for (index, ch) in name.char_indices() {
+        match ch {
             '_' => text.push(' '),
-            _ if letter.is_ascii_uppercase() && at > 0 => text.extend([' ', letter.to_ascii_lowercase()]),
-            _ => text.push(letter.to_ascii_lowercase()),
+            _ if ch.is_ascii_uppercase() && index > 0 => text.extend([' ', ch.to_ascii_lowercase()]),
+            _ => text.push(ch.to_ascii_lowercase()),
         }
     }
     text
 }
 
 /// The beginning of a frame that is longer than what was kept of it: as much as can be read.
-fn torn(body: &[u8]) -> String {
+fn format_truncated_frame(body: &[u8]) -> String {
     let body = String::from_utf8_lossy(body);
-    let ends = std::iter::once(body.len()).chain(body.rmatch_indices(',').map(|(at, _)| at)).take(MOST_ENDS);
-    let value = ends.into_iter().find_map(|end| serde_json::from_str(&closed(&body[..end])).ok());
-    value.map_or_else(|| "…".to_owned(), |value| format!("{}…", framed(&value)))
+    let end_offsets =
+        std::iter::once(body.len()).chain(body.rmatch_indices(',').map(|(offset, _)| offset)).take(MAX_PARSE_ATTEMPTS);
+    let value = end_offsets.into_iter().find_map(|end| serde_json::from_str(&close_json_prefix(&body[..end])).ok());
+    value.map_or_else(|| "…".to_owned(), |value| format!("{}…", format_frame(&value)))
 }
 
 /// So many places are tried at which the beginning of a frame may end.
-const MOST_ENDS: usize = 8;
+const MAX_PARSE_ATTEMPTS: usize = 8;
 
 /// The beginning of a JSON text, with an end to all that is open in it.
-fn closed(beginning: &str) -> String {
-    let (mut open, mut is_text, mut is_escaped) = (Vec::new(), false, false);
-    for letter in beginning.chars() {
-        match letter {
+fn close_json_prefix(prefix: &str) -> String {
+    let (mut closing_brackets, mut in_string, mut is_escaped) = (Vec::new(), false, false);
+    for ch in prefix.chars() {
+        match ch {
             _ if is_escaped => is_escaped = false,
-            '\\' => is_escaped = is_text,
-            '"' => is_text = !is_text,
-            _ if is_text => {}
-            '{' => open.push('}'),
-            '[' => open.push(']'),
-            '}' | ']' => drop(open.pop()),
+            '\\' => is_escaped = in_string,
+            '"' => in_string = !in_string,
+            _ if in_string => {}
+            '{' => closing_brackets.push('}'),
+            '[' => closing_brackets.push(']'),
+            '}' | ']' => drop(closing_brackets.pop()),
             _ => {}
         }
     }
-    let text = if is_text { "\"" } else { "" };
-    format!("{beginning}{text}{}", open.iter().rev().collect::<String>())
+    let closing_quote = if in_string { "\"" } else { "" };
+    format!("{prefix}{closing_quote}{}", closing_brackets.iter().rev().collect::<String>())
 }
 
 /// An object of JSON, as whoever wrote it knows it.
-fn json(bytes: &[u8]) -> Option<String> {
+fn format_json(bytes: &[u8]) -> Option<String> {
     let text = String::from_utf8_lossy(bytes);
     let text = text.trim_end();
-    let end = if text.ends_with('}') { "" } else { "…" };
-    text.starts_with("{\"").then(|| format!("{text}{end}"))
+    let suffix = if text.ends_with('}') { "" } else { "…" };
+    text.starts_with("{\"").then(|| format!("{text}{suffix}"))
 }
 
-fn http(bytes: &[u8]) -> Option<String> {
-    let all = String::from_utf8_lossy(bytes);
-    let (head, body) = all.split_once("\r\n\r\n").unwrap_or((&all, ""));
+fn format_http(bytes: &[u8]) -> Option<String> {
+    let message = String::from_utf8_lossy(bytes);
+    let (head, body) = message.split_once("\r\n\r\n").unwrap_or((&message, ""));
     let mut lines = head.lines();
     let words: Vec<&str> = lines.next()?.split(' ').collect();
     let mut text = match words[..] {
@@ -145,28 +150,29 @@ fn http(bytes: &[u8]) -> Option<String> {
     };
     for (name, value) in lines.filter_map(|line| line.split_once(':')) {
         if ["location", "if-match", "effect"].contains(&name.to_ascii_lowercase().as_str()) {
-            text.extend([" ", &named(value.trim())]);
+            text.extend([" ", &format_string(value.trim())]);
         }
     }
     if !body.is_empty() {
-        let body = serde_json::from_str::<Value>(body).map_or_else(|_| named(body.trim()), |value| plain(&value));
+        let body = serde_json::from_str::<Value>(body)
+            .map_or_else(|_| format_string(body.trim()), |value| format_value(&value));
         text.extend([" ", &body]);
     }
     Some(text)
 }
 
-fn redis(bytes: &[u8]) -> Option<String> {
-    let all = String::from_utf8_lossy(bytes);
-    let mut lines = all.split("\r\n").peekable();
+fn format_redis(bytes: &[u8]) -> Option<String> {
+    let message = String::from_utf8_lossy(bytes);
+    let mut lines = message.split("\r\n").peekable();
     let mut texts = Vec::new();
     while lines.peek().is_some_and(|line| !line.is_empty()) {
-        texts.push(redis_value(&mut lines)?);
+        texts.push(format_redis_value(&mut lines)?);
     }
     let is_command = bytes.first() == Some(&b'*') && !bytes.starts_with(b"*-1");
-    (!texts.is_empty()).then(|| format!("{}{}", if is_command { "" } else { "→ " }, texts.join(BETWEEN)))
+    (!texts.is_empty()).then(|| format!("{}{}", if is_command { "" } else { "→ " }, texts.join(SEPARATOR)))
 }
 
-fn redis_value<'a>(lines: &mut impl Iterator<Item = &'a str>) -> Option<String> {
+fn format_redis_value<'a>(lines: &mut impl Iterator<Item = &'a str>) -> Option<String> {
     let line = lines.next()?;
     let (kind, rest) = line.split_at_checked(1)?;
     match kind {
@@ -176,12 +182,12 @@ fn redis_value<'a>(lines: &mut impl Iterator<Item = &'a str>) -> Option<String> 
         "$" | "*" if rest == "-1" => Some("nothing".to_owned()),
         "$" => {
             let length = rest.parse::<usize>().ok()?;
-            lines.next().filter(|text| !text.is_empty() || length == 0).map(named)
+            lines.next().filter(|text| !text.is_empty() || length == 0).map(format_string)
         }
         "*" => {
-            let many = rest.parse::<usize>().ok()?;
-            let items: Vec<String> = (0..many).map_while(|_| redis_value(lines)).collect();
-            match (many, items.is_empty()) {
+            let item_count = rest.parse::<usize>().ok()?;
+            let items: Vec<String> = (0..item_count).map_while(|_| format_redis_value(lines)).collect();
+            match (item_count, items.is_empty()) {
                 (0, _) => Some("nothing".to_owned()),
                 (_, true) => None,
                 (_, false) => Some(items.join(" ")),
@@ -193,7 +199,7 @@ fn redis_value<'a>(lines: &mut impl Iterator<Item = &'a str>) -> Option<String> 
 
 #[cfg(test)]
 mod tests {
-    use super::text;
+    use super::format_message;
     use crate::net::frame::encode;
 
     fn frame(json: &str) -> Vec<u8> {
@@ -201,47 +207,58 @@ mod tests {
     }
 
     #[test]
-    fn frames_say_what_they_carry() {
+    fn formats_frame_payloads() {
         let store = frame(r#"{"Ask":[3,{"Store":{"key":"k7","last_value":"https://example.com/13/5"}}]}"#);
-        assert_eq!(text(&store).as_deref(), Some("store key k7, last value …/13/5"));
+        assert_eq!(format_message(&store).as_deref(), Some("store key k7, last value …/13/5"));
         let reply = frame(r#"{"Reply":[3,{"Ok":null}]}"#);
         assert_eq!(
-            text(&[store.clone(), reply].concat()).as_deref(),
+            format_message(&[store.clone(), reply].concat()).as_deref(),
             Some("store key k7, last value …/13/5 · → ok nothing")
         );
-        assert_eq!(text(&store[..42]).as_deref(), Some("store key k7…"), "the message is truncated");
+        assert_eq!(format_message(&store[..42]).as_deref(), Some("store key k7…"), "the message is truncated");
     }
 
     #[test]
-    fn http_says_what_is_asked_and_answered() {
+    fn formats_http_requests_and_responses() {
         let request = b"PUT /k7 HTTP/1.1\r\nhost: n1\r\nif-match: \"3\"\r\n\r\nhttps://example.com/5";
-        assert_eq!(text(request).as_deref(), Some("PUT /k7 \"3\" …/5"));
-        let answer = b"HTTP/1.1 307 Temporary Redirect\r\nlocation: https://example.com/5\r\ncontent-length: 0\r\n\r\n";
-        assert_eq!(text(answer).as_deref(), Some("→ 307 …/5"));
+        assert_eq!(format_message(request).as_deref(), Some("PUT /k7 \"3\" …/5"));
+        let response =
+            b"HTTP/1.1 307 Temporary Redirect\r\nlocation: https://example.com/5\r\ncontent-length: 0\r\n\r\n";
+        assert_eq!(format_message(response).as_deref(), Some("→ 307 …/5"));
     }
 
     #[test]
-    fn redis_says_its_commands_and_answers() {
-        assert_eq!(text(b"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n").as_deref(), Some("SET k v"));
-        assert_eq!(text(b"*2\r\n$3\r\nGET\r\n$1\r\nk\r\n*1\r\n$4\r\nPING\r\n").as_deref(), Some("GET k · PING"));
-        for (answer, said) in
+    fn formats_redis_commands_and_replies() {
+        assert_eq!(format_message(b"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n").as_deref(), Some("SET k v"));
+        assert_eq!(
+            format_message(b"*2\r\n$3\r\nGET\r\n$1\r\nk\r\n*1\r\n$4\r\nPING\r\n").as_deref(),
+            Some("GET k · PING")
+        );
+        for (response, expected) in
             [("+OK\r\n", "→ OK"), ("$-1\r\n", "→ nothing"), ("-ERR no\r\n", "→ error ERR no"), (":7\r\n", "→ 7")]
         {
-            assert_eq!(text(answer.as_bytes()).as_deref(), Some(said));
+            assert_eq!(format_message(response.as_bytes()).as_deref(), Some(expected));
         }
     }
 
     #[test]
-    fn an_object_of_json_is_shown_as_it_is() {
-        let tell = br#"{"type":"tell","messages":[1007]}"#;
-        assert_eq!(text(&[&tell[..], b"   "].concat()).as_deref(), Some(r#"{"type":"tell","messages":[1007]}"#));
-        assert_eq!(text(&tell[..25]).as_deref(), Some(r#"{"type":"tell","messages"…"#), "the message is truncated");
+    fn shows_a_json_object_verbatim() {
+        let message = br#"{"type":"tell","messages":[1007]}"#;
+        assert_eq!(
+            format_message(&[&message[..], b"   "].concat()).as_deref(),
+            Some(r#"{"type":"tell","messages":[1007]}"#)
+        );
+        assert_eq!(
+            format_message(&message[..25]).as_deref(),
+            Some(r#"{"type":"tell","messages"…"#),
+            "the message is truncated"
+        );
     }
 
     #[test]
-    fn what_has_another_form_has_no_text() {
+    fn returns_none_for_unknown_formats() {
         for bytes in [&b""[..], b"\x00\x01\x02", b"hello there", b"*9999999999\r\n", b"$5\r\n", b"GET"] {
-            assert_eq!(text(bytes), None, "{bytes:?}");
+            assert_eq!(format_message(bytes), None, "{bytes:?}");
         }
     }
 }

@@ -51,7 +51,7 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::time::Sleep;
 
 use crate::net::call::CallError;
-use crate::net::conditions::{Fate, LinkConditions, RETRANSMISSION};
+use crate::net::conditions::{DeliveryOutcome, LinkConditions, RETRANSMISSION_TIMEOUT};
 use crate::net::message_log::{Connection, MessageEvent, Recorder};
 use socket::{Acceptor, Socket};
 
@@ -61,116 +61,125 @@ pub type AddressBook = BTreeMap<(Arc<str>, u16), SocketAddr>;
 /// A host's access to the network.
 #[derive(Clone, Debug)]
 pub struct Net {
-    me: Arc<str>,
-    world: World,
+    local_host: Arc<str>,
+    backend: Backend,
     /// What a browser is shown that opens the address of a node.
-    page: Option<Arc<str>>,
+    index_page: Option<Arc<str>>,
 }
 
 #[derive(Clone, Debug)]
-enum World {
+enum Backend {
     Simulated { recorder: Recorder, links: LinkConditions },
     Real(Arc<AddressBook>),
 }
 
 impl Net {
-    /// The simulated network as the host `me` sees it; all that it sends is noted by `recorder`, under the conditions of `links`.
+    /// The simulated network as the host `local_host` sees it; all that it sends is noted by `recorder`, under the
+    /// conditions of `links`.
     #[doc(hidden)]
-    pub fn simulated(me: Arc<str>, recorder: Recorder, links: LinkConditions) -> Net {
-        Net { me, world: World::Simulated { recorder, links }, page: None }
+    pub fn simulated(local_host: Arc<str>, recorder: Recorder, links: LinkConditions) -> Net {
+        Net { local_host, backend: Backend::Simulated { recorder, links }, index_page: None }
     }
 
-    /// The real network as the host `me` sees it, with every port of every host at its address in the book.
+    /// The real network as the host `local_host` sees it, with every port of every host at its address in the book.
     #[doc(hidden)]
-    pub fn real(me: Arc<str>, book: Arc<AddressBook>) -> Net {
-        Net { me, world: World::Real(book), page: None }
+    pub fn real(local_host: Arc<str>, address_book: Arc<AddressBook>) -> Net {
+        Net { local_host, backend: Backend::Real(address_book), index_page: None }
     }
 
     /// The same, with a text for browsers that open the address of the host's HTTP server.
     #[must_use]
     #[doc(hidden)]
     pub fn with_page(self, page: &str) -> Net {
-        Net { page: Some(page.into()), ..self }
+        Net { index_page: Some(page.into()), ..self }
     }
 
     /// Whether its sockets are those of this machine.
     fn is_real(&self) -> bool {
-        matches!(self.world, World::Real(_))
+        matches!(self.backend, Backend::Real(_))
     }
 
     /// The host whose access it is.
     pub fn host(&self) -> &Arc<str> {
-        &self.me
+        &self.local_host
     }
 
     /// Listens on `port`.
     pub async fn listen(&self, port: u16) -> io::Result<Listener> {
-        let acceptor = match &self.world {
-            World::Simulated { .. } => Acceptor::simulated(port).await?,
-            World::Real(book) => Acceptor::real(address(book, &self.me, port)?).await?,
+        let acceptor = match &self.backend {
+            Backend::Simulated { .. } => Acceptor::bind_simulated(port).await?,
+            Backend::Real(address_book) => {
+                Acceptor::bind_real(lookup_address(address_book, &self.local_host, port)?).await?
+            }
         };
         Ok(Listener { acceptor, net: self.clone() })
     }
 
     /// Opens a connection to `port` of `host`. Nothing was sent when this is an `Err`.
-    pub async fn connect(&self, host: &Arc<str>, port: u16, deadline: Duration) -> Result<Stream, CallError> {
-        self.note(&self.me, host, Connection { port: 0, dialled: true }, MessageEvent::Connect, &[]);
-        let opening = async {
-            match &self.world {
-                World::Simulated { .. } => Socket::simulated(host, port).await,
-                World::Real(book) => Socket::real(address(book, host, port)?).await,
+    pub async fn connect(&self, host: &Arc<str>, port: u16, timeout: Duration) -> Result<Stream, CallError> {
+        self.record_event(
+            &self.local_host,
+            host,
+            Connection { port: 0, is_initiator: true },
+            MessageEvent::Connect,
+            &[],
+        );
+        let connect_future = async {
+            match &self.backend {
+                Backend::Simulated { .. } => Socket::connect_simulated(host, port).await,
+                Backend::Real(address_book) => Socket::connect_real(lookup_address(address_book, host, port)?).await,
             }
         };
-        match tokio::time::timeout(deadline, opening).await {
+        match tokio::time::timeout(timeout, connect_future).await {
             Ok(Ok((socket, port))) => {
-                Ok(Stream::new(socket, Connection { port, dialled: true }, host.clone(), self.clone()))
+                Ok(Stream::new(socket, Connection { port, is_initiator: true }, host.clone(), self.clone()))
             }
             Ok(Err(error)) => Err(CallError::NotSent(format!("no connection to {host}: {}", error.kind()))),
-            Err(_) => Err(CallError::NotSent(format!("no connection to {host} within {deadline:?}"))),
+            Err(_) => Err(CallError::NotSent(format!("no connection to {host} within {timeout:?}"))),
         }
     }
 
-    fn fate(&self, to: &str) -> Fate {
-        match &self.world {
-            World::Simulated { links, .. } => links.fate(&self.me, to),
-            World::Real(_) => Fate::Delivered,
+    fn sample_frame_outcome(&self, to: &str) -> DeliveryOutcome {
+        match &self.backend {
+            Backend::Simulated { links, .. } => links.outcome(&self.local_host, to),
+            Backend::Real(_) => DeliveryOutcome::Delivered,
         }
     }
 
-    fn retransmits(&self, to: &str) -> bool {
-        match &self.world {
-            World::Simulated { links, .. } => links.retransmits(&self.me, to),
-            World::Real(_) => false,
+    fn sample_retransmission(&self, to: &str) -> bool {
+        match &self.backend {
+            Backend::Simulated { links, .. } => links.sample_retransmission(&self.local_host, to),
+            Backend::Real(_) => false,
         }
     }
 
     /// Takes its place on the link to `to`.
-    fn queue(&self, to: &str, size_bytes: usize) -> Segment {
-        let World::Simulated { links, .. } = &self.world else { return Segment::Passes };
-        match links.queue(&self.me, to, size_bytes, message_log::now()) {
-            Some(leaves_at) => self.still_queues(to, leaves_at),
-            None => Segment::Passes,
+    fn enqueue(&self, to: &str, size_bytes: usize) -> SegmentState {
+        let Backend::Simulated { links, .. } = &self.backend else { return SegmentState::Ready };
+        match links.enqueue(&self.local_host, to, size_bytes, message_log::now()) {
+            Some(departure_time) => self.check_queue(to, departure_time),
+            None => SegmentState::Ready,
         }
     }
 
-    fn still_queues(&self, to: &str, leaves_at: Duration) -> Segment {
-        let World::Simulated { links, .. } = &self.world else { return Segment::Passes };
-        let left = leaves_at.saturating_sub(message_log::now());
-        if left.is_zero() || !links.is_narrow(&self.me, to) {
-            return Segment::Passes;
+    fn check_queue(&self, to: &str, departure_time: Duration) -> SegmentState {
+        let Backend::Simulated { links, .. } = &self.backend else { return SegmentState::Ready };
+        let remaining = departure_time.saturating_sub(message_log::now());
+        if remaining.is_zero() || !links.is_throttled(&self.local_host, to) {
+            return SegmentState::Ready;
         }
-        Segment::Queues(leaves_at, Box::pin(tokio::time::sleep(left.min(LOOK))))
+        SegmentState::Queued(departure_time, Box::pin(tokio::time::sleep(remaining.min(QUEUE_POLL_INTERVAL))))
     }
 
-    fn note(&self, from: &Arc<str>, to: &Arc<str>, connection: Connection, what: MessageEvent, bytes: &[u8]) {
-        if let World::Simulated { recorder, .. } = &self.world {
-            recorder.note(from, to, connection, what, bytes);
+    fn record_event(&self, from: &Arc<str>, to: &Arc<str>, connection: Connection, event: MessageEvent, bytes: &[u8]) {
+        if let Backend::Simulated { recorder, .. } = &self.backend {
+            recorder.record(from, to, connection, event, bytes);
         }
     }
 }
 
-fn address(book: &AddressBook, host: &Arc<str>, port: u16) -> io::Result<SocketAddr> {
-    let address = book.get(&(host.clone(), port)).copied();
+fn lookup_address(address_book: &AddressBook, host: &Arc<str>, port: u16) -> io::Result<SocketAddr> {
+    let address = address_book.get(&(host.clone(), port)).copied();
     address.ok_or_else(|| io::Error::new(io::ErrorKind::NotFound, format!("no address for port {port} of {host}")))
 }
 
@@ -184,7 +193,7 @@ impl Listener {
     /// The next connection.
     pub async fn accept(&self) -> io::Result<Stream> {
         let (socket, port, peer) = self.acceptor.accept().await?;
-        Ok(Stream::new(socket, Connection { port, dialled: false }, peer, self.net.clone()))
+        Ok(Stream::new(socket, Connection { port, is_initiator: false }, peer, self.net.clone()))
     }
 }
 
@@ -195,30 +204,30 @@ pub struct Stream {
     connection: Connection,
     peer: Arc<str>,
     net: Net,
-    segment: Segment,
+    segment_state: SegmentState,
     /// What is sent here are frames, each with a fate of its own.
-    framed: bool,
+    is_framed: bool,
 }
 
 /// What the link does to the next segment that is written.
 #[derive(Debug)]
-enum Segment {
+enum SegmentState {
     /// It was not drawn yet.
-    Undrawn,
+    Undecided,
     /// TCP sends it when this time is over.
-    Waits(Pin<Box<Sleep>>),
+    AwaitingRetransmission(Pin<Box<Sleep>>),
     /// Others are before it on a narrow link, until then; it looks now and again whether the link is still narrow.
-    Queues(Duration, Pin<Box<Sleep>>),
+    Queued(Duration, Pin<Box<Sleep>>),
     /// It goes out now.
-    Passes,
+    Ready,
 }
 
 /// How often a segment that queues looks up.
-const LOOK: Duration = Duration::from_millis(20);
+const QUEUE_POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 impl Stream {
     fn new(socket: Socket, connection: Connection, peer: Arc<str>, net: Net) -> Stream {
-        Stream { socket, connection, peer, net, segment: Segment::Undrawn, framed: false }
+        Stream { socket, connection, peer, net, segment_state: SegmentState::Undecided, is_framed: false }
     }
 
     /// The host at the other end.
@@ -232,42 +241,42 @@ impl Stream {
     }
 
     /// Exempts the stream from faults of single segments: its user draws the fate of every message.
-    pub(crate) fn framed(mut self) -> Stream {
-        self.framed = true;
+    pub(crate) fn into_framed(mut self) -> Stream {
+        self.is_framed = true;
         self
     }
 
     /// Draws what happens to each frame that is sent on it.
-    pub(crate) fn fates(&self) -> impl Fn(&[u8]) -> Fate + 'static {
+    pub(crate) fn outcome_sampler(&self) -> impl Fn(&[u8]) -> DeliveryOutcome + 'static {
         let (net, peer, connection) = (self.net.clone(), self.peer.clone(), self.connection);
         move |frame| {
-            let fate = net.fate(&peer);
-            if fate == Fate::Lost {
-                net.note(&net.me, &peer, connection, MessageEvent::Lose, frame);
-            } else if let World::Simulated { links, .. } = &net.world {
-                links.traffic().note_frame(&net.me, &peer, frame);
+            let outcome = net.sample_frame_outcome(&peer);
+            if outcome == DeliveryOutcome::Lost {
+                net.record_event(&net.local_host, &peer, connection, MessageEvent::Lose, frame);
+            } else if let Backend::Simulated { links, .. } = &net.backend {
+                links.traffic().record_frame(&net.local_host, &peer, frame);
             }
-            fate
+            outcome
         }
     }
 
     /// Ready when the link takes the next segment, of so many bytes.
     fn poll_link(&mut self, cx: &mut Context<'_>, size_bytes: usize) -> Poll<()> {
         loop {
-            self.segment = match &mut self.segment {
-                Segment::Undrawn if !self.framed && self.net.retransmits(&self.peer) => {
-                    Segment::Waits(Box::pin(tokio::time::sleep(RETRANSMISSION)))
+            self.segment_state = match &mut self.segment_state {
+                SegmentState::Undecided if !self.is_framed && self.net.sample_retransmission(&self.peer) => {
+                    SegmentState::AwaitingRetransmission(Box::pin(tokio::time::sleep(RETRANSMISSION_TIMEOUT)))
                 }
-                Segment::Undrawn => self.net.queue(&self.peer, size_bytes),
-                Segment::Waits(sleep) => {
+                SegmentState::Undecided => self.net.enqueue(&self.peer, size_bytes),
+                SegmentState::AwaitingRetransmission(sleep) => {
                     ready!(sleep.as_mut().poll(cx));
-                    self.net.queue(&self.peer, size_bytes)
+                    self.net.enqueue(&self.peer, size_bytes)
                 }
-                Segment::Queues(leaves_at, look) => {
-                    ready!(look.as_mut().poll(cx));
-                    self.net.still_queues(&self.peer, *leaves_at)
+                SegmentState::Queued(departure_time, poll_timer) => {
+                    ready!(poll_timer.as_mut().poll(cx));
+                    self.net.check_queue(&self.peer, *departure_time)
                 }
-                Segment::Passes => return Poll::Ready(()),
+                SegmentState::Ready => return Poll::Ready(()),
             }
         }
     }
@@ -275,12 +284,12 @@ impl Stream {
 
 impl AsyncRead for Stream {
     fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buffer: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
-        let before = buffer.filled().len();
+        let previous_len = buffer.filled().len();
         let result = ready!(Pin::new(&mut self.socket).poll_read(cx, buffer));
-        let taken = &buffer.filled()[before..];
-        if !taken.is_empty() {
-            let sent_on = Connection { dialled: !self.connection.dialled, ..self.connection };
-            self.net.note(&self.peer, &self.net.me, sent_on, MessageEvent::Deliver, taken);
+        let received = &buffer.filled()[previous_len..];
+        if !received.is_empty() {
+            let sender_connection = Connection { is_initiator: !self.connection.is_initiator, ..self.connection };
+            self.net.record_event(&self.peer, &self.net.local_host, sender_connection, MessageEvent::Deliver, received);
         }
         Poll::Ready(result)
     }
@@ -290,13 +299,19 @@ impl AsyncWrite for Stream {
     fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buffer: &[u8]) -> Poll<io::Result<usize>> {
         ready!(self.poll_link(cx, buffer.len()));
         let result = ready!(Pin::new(&mut self.socket).poll_write(cx, buffer));
-        self.segment = Segment::Undrawn;
+        self.segment_state = SegmentState::Undecided;
         if let Ok(size) = result {
-            self.net.note(&self.net.me, &self.peer, self.connection, MessageEvent::Send, &buffer[..size]);
-            if let World::Simulated { links, .. } = &self.net.world
-                && !self.framed
+            self.net.record_event(
+                &self.net.local_host,
+                &self.peer,
+                self.connection,
+                MessageEvent::Send,
+                &buffer[..size],
+            );
+            if let Backend::Simulated { links, .. } = &self.net.backend
+                && !self.is_framed
             {
-                links.traffic().note_segment(&self.net.me, &self.peer, &buffer[..size]);
+                links.traffic().record_segment(&self.net.local_host, &self.peer, &buffer[..size]);
             }
         }
         Poll::Ready(result)

@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use super::conditions::Fate;
-use super::datagram::OVERTAKEN;
+use super::conditions::DeliveryOutcome;
+use super::datagram::REORDER_DELAY;
 use super::message_log::{Connection, MessageEvent};
-use super::{Net, World};
+use super::{Backend, Net};
 
 /// How what is sent on a link passes in one direction.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -27,20 +27,20 @@ type Link = (String, String);
 
 /// The passages of a run with what they add to the latency, by sender and receiver; clones are the same.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Passages(Arc<Mutex<BTreeMap<Link, (Passage, Duration)>>>);
+pub(super) struct LinkStates(Arc<Mutex<BTreeMap<Link, (Passage, Duration)>>>);
 
-impl Passages {
-    pub(super) fn set(&self, from: &str, to: &str, passage: Passage, delay: Duration) {
-        let mut passages = self.0.lock().expect("the mutex is not poisoned");
-        passages.insert((from.to_owned(), to.to_owned()), (passage, delay));
+impl LinkStates {
+    pub(super) fn set(&self, from: &str, to: &str, state: Passage, delay: Duration) {
+        let mut states = self.0.lock().expect("the mutex is not poisoned");
+        states.insert((from.to_owned(), to.to_owned()), (state, delay));
     }
 
     fn get(&self, from: &str, to: &str) -> (Passage, Duration) {
-        let passages = self.0.lock().expect("the mutex is not poisoned");
-        if passages.is_empty() {
+        let states = self.0.lock().expect("the mutex is not poisoned");
+        if states.is_empty() {
             return Default::default();
         }
-        passages.get(&(from.to_owned(), to.to_owned())).copied().unwrap_or_default()
+        states.get(&(from.to_owned(), to.to_owned())).copied().unwrap_or_default()
     }
 }
 
@@ -62,78 +62,80 @@ pub struct Packet<'a> {
 }
 
 impl Packet<'_> {
-    fn event(&self, otherwise: MessageEvent) -> (Connection, MessageEvent) {
+    fn log_entry(&self, default_event: MessageEvent) -> (Connection, MessageEvent) {
         match self.connection {
-            Some((port, dialled)) => (Connection { port, dialled }, otherwise),
-            None => (Connection { port: 0, dialled: true }, MessageEvent::Connect),
+            Some((port, is_initiator)) => (Connection { port, is_initiator }, default_event),
+            None => (Connection { port: 0, is_initiator: true }, MessageEvent::Connect),
         }
     }
 }
 
 impl Net {
     /// How packets pass now from one host to another.
-    pub fn passage(&self, from: &str, to: &str) -> Passage {
-        match &self.world {
-            World::Simulated { links, .. } => links.passages().get(from, to).0,
-            World::Real(_) => Passage::Free,
+    pub fn link_state(&self, from: &str, to: &str) -> Passage {
+        match &self.backend {
+            Backend::Simulated { links, .. } => links.link_states().get(from, to).0,
+            Backend::Real(_) => Passage::Free,
         }
     }
 
     /// Whether bytes from one host to another queue now, since the link carries few a second.
-    pub fn is_narrow(&self, from: &str, to: &str) -> bool {
-        matches!(&self.world, World::Simulated { links, .. } if links.is_narrow(from, to))
+    pub fn is_throttled(&self, from: &str, to: &str) -> bool {
+        matches!(&self.backend, Backend::Simulated { links, .. } if links.is_throttled(from, to))
     }
 
     /// Sends a packet over a link of this latency, at this time of the run: how long it takes, once for each copy that arrives. One that
     /// belongs to a connection and is lost should be sent again.
     pub fn send_packet(&self, now: Duration, packet: &Packet<'_>, latency: Duration) -> Vec<Duration> {
-        let World::Simulated { recorder, links } = &self.world else { return vec![latency] };
+        let Backend::Simulated { recorder, links } = &self.backend else { return vec![latency] };
         let Packet { from, to, bytes, .. } = *packet;
-        let fate = if packet.is_datagram {
-            links.fate(from, to)
-        } else if links.retransmits(from, to) {
-            Fate::Lost
+        let outcome = if packet.is_datagram {
+            links.outcome(from, to)
+        } else if links.sample_retransmission(from, to) {
+            DeliveryOutcome::Lost
         } else {
-            Fate::Delivered
+            DeliveryOutcome::Delivered
         };
-        let is_lost = matches!(fate, Fate::Lost | Fate::Damaged(_));
+        let is_lost = matches!(outcome, DeliveryOutcome::Lost | DeliveryOutcome::Corrupted(_));
         // What a connection sends again was sent once, and arrives late.
         if !packet.is_repeated && (packet.connection.is_none() || packet.is_datagram || !bytes.is_empty()) {
             let event = if is_lost && packet.is_datagram { MessageEvent::Lose } else { MessageEvent::Send };
-            let (connection, event) = packet.event(event);
-            recorder.note_at(now, from, to, connection, event, bytes);
-            recorder.keep_whole(bytes);
+            let (connection, event) = packet.log_entry(event);
+            recorder.record_at(now, from, to, connection, event, bytes);
+            recorder.store_full_payload(bytes);
         }
-        let (passage, delay) = links.passages().get(from, to);
-        if is_lost || passage == Passage::Cut {
+        let (link_state, delay) = links.link_states().get(from, to);
+        if is_lost || link_state == Passage::Cut {
             return Vec::new();
         }
-        let queue = links.queue(from, to, bytes.len(), now).map_or(Duration::ZERO, |leaves| leaves.saturating_sub(now));
-        let takes = latency + delay + queue;
-        match fate {
-            Fate::Doubled => vec![takes; 2],
-            Fate::Overtaken => vec![takes + OVERTAKEN],
-            Fate::Delayed(late) => vec![takes + late],
-            Fate::Echoed(late) => vec![takes, takes + late],
-            _ => vec![takes],
+        let queue_delay = links
+            .enqueue(from, to, bytes.len(), now)
+            .map_or(Duration::ZERO, |departure_time| departure_time.saturating_sub(now));
+        let transit_time = latency + delay + queue_delay;
+        match outcome {
+            DeliveryOutcome::Duplicated => vec![transit_time; 2],
+            DeliveryOutcome::Reordered => vec![transit_time + REORDER_DELAY],
+            DeliveryOutcome::Delayed(extra_delay) => vec![transit_time + extra_delay],
+            DeliveryOutcome::Echoed(extra_delay) => vec![transit_time, transit_time + extra_delay],
+            _ => vec![transit_time],
         }
     }
 
     /// Lets faults that wait for a message between nodes aim at this one.
     pub fn expose_to_faults(&self, packet: &Packet<'_>) {
-        if let World::Simulated { links, .. } = &self.world {
-            links.traffic().note_packet(packet.from, packet.to, packet.bytes.len());
+        if let Backend::Simulated { links, .. } = &self.backend {
+            links.traffic().record_packet(packet.from, packet.to, packet.bytes.len());
         }
     }
 
     /// Notes that a packet arrived.
-    pub fn packet_arrived(&self, now: Duration, packet: &Packet<'_>) {
-        if let World::Simulated { recorder, .. } = &self.world
-            && let Some((port, dialled)) = packet.connection
+    pub fn record_packet_arrival(&self, now: Duration, packet: &Packet<'_>) {
+        if let Backend::Simulated { recorder, .. } = &self.backend
+            && let Some((port, is_initiator)) = packet.connection
             && (packet.is_datagram || !packet.bytes.is_empty())
         {
-            let connection = Connection { port, dialled };
-            recorder.note_at(now, packet.from, packet.to, connection, MessageEvent::Deliver, packet.bytes);
+            let connection = Connection { port, is_initiator };
+            recorder.record_at(now, packet.from, packet.to, connection, MessageEvent::Deliver, packet.bytes);
         }
     }
 }

@@ -13,7 +13,7 @@ use serde::de::DeserializeOwned;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 use crate::net::call::CallError;
-use crate::net::frame::{First, encode, first};
+use crate::net::frame::{DecodeResult, decode_first, encode};
 use crate::net::{Net, Stream};
 use crate::node::{NodeError, spawn};
 
@@ -37,11 +37,11 @@ where
 {
     let listener = net.listen(port).await?;
     loop {
-        let (mut wire, handler) = (Wire::new(listener.accept().await?), handler.clone());
+        let (mut connection, handler) = (FramedConnection::new(listener.accept().await?), handler.clone());
         spawn(async move {
             // An error is the end of the connection: whoever asked opens another.
-            while let Ok(request) = wire.read().await
-                && wire.write(&handler(request).await).await.is_ok()
+            while let Ok(request) = connection.read().await
+                && connection.write(&handler(request).await).await.is_ok()
             {}
         });
     }
@@ -52,49 +52,49 @@ where
 pub struct Caller<Q, R> {
     net: Net,
     port: u16,
-    deadline: Duration,
-    wires: BTreeMap<Arc<str>, Wire>,
+    timeout: Duration,
+    connections: BTreeMap<Arc<str>, FramedConnection>,
     types: PhantomData<fn(Q) -> R>,
 }
 
 impl<Q: Serialize, R: DeserializeOwned> Caller<Q, R> {
-    /// A caller whose calls take at most `deadline`.
-    pub fn new(net: Net, port: u16, deadline: Duration) -> Caller<Q, R> {
-        Caller { net, port, deadline, wires: BTreeMap::new(), types: PhantomData }
+    /// A caller whose calls take at most `timeout`.
+    pub fn new(net: Net, port: u16, timeout: Duration) -> Caller<Q, R> {
+        Caller { net, port, timeout, connections: BTreeMap::new(), types: PhantomData }
     }
 
     /// Asks `node` and awaits its reply. `NotSent` means that it can't have seen the request; `Lost`, that it may have, or may yet.
     pub async fn call(&mut self, node: &Arc<str>, request: &Q) -> Result<R, CallError> {
         let started = tokio::time::Instant::now();
-        let mut wire = match self.wires.remove(node) {
-            Some(wire) => wire,
-            None => Wire::new(self.net.connect(node, self.port, self.deadline).await?),
+        let mut connection = match self.connections.remove(node) {
+            Some(connection) => connection,
+            None => FramedConnection::new(self.net.connect(node, self.port, self.timeout).await?),
         };
         let exchange = async {
-            wire.write(request).await?;
-            wire.read().await
+            connection.write(request).await?;
+            connection.read().await
         };
-        match tokio::time::timeout(self.deadline.saturating_sub(started.elapsed()), exchange).await {
+        match tokio::time::timeout(self.timeout.saturating_sub(started.elapsed()), exchange).await {
             Ok(Ok(reply)) => {
-                self.wires.insert(node.clone(), wire);
+                self.connections.insert(node.clone(), connection);
                 Ok(reply)
             }
             Ok(Err(error)) => Err(CallError::Lost(format!("the connection to {node} broke: {error}"))),
-            Err(_) => Err(CallError::Lost(format!("{node} did not answer within {:?}", self.deadline))),
+            Err(_) => Err(CallError::Lost(format!("{node} did not answer within {:?}", self.timeout))),
         }
     }
 }
 
 /// A connection, and what came in on it and was not read yet.
 #[derive(Debug)]
-struct Wire {
+struct FramedConnection {
     stream: Stream,
-    unread: Vec<u8>,
+    read_buffer: Vec<u8>,
 }
 
-impl Wire {
-    fn new(stream: Stream) -> Wire {
-        Wire { stream, unread: Vec::new() }
+impl FramedConnection {
+    fn new(stream: Stream) -> FramedConnection {
+        FramedConnection { stream, read_buffer: Vec::new() }
     }
 
     async fn write(&mut self, value: &impl Serialize) -> std::io::Result<()> {
@@ -104,18 +104,20 @@ impl Wire {
 
     async fn read<T: DeserializeOwned>(&mut self) -> std::io::Result<T> {
         loop {
-            match first(&self.unread) {
-                First::Frame(value, length_bytes) => {
-                    self.unread.drain(..length_bytes);
+            match decode_first(&self.read_buffer) {
+                DecodeResult::Frame(value, length_bytes) => {
+                    self.read_buffer.drain(..length_bytes);
                     return Ok(value);
                 }
-                First::Incomplete => {
-                    if self.stream.read_buf(&mut self.unread).await? == 0 {
+                DecodeResult::Incomplete => {
+                    if self.stream.read_buf(&mut self.read_buffer).await? == 0 {
                         return Err(std::io::ErrorKind::UnexpectedEof.into());
                     }
                 }
                 // Answers belong to requests by their order: after one that can't be read, none can be distinguished from the next.
-                First::Damaged(_) | First::Lost => return Err(std::io::ErrorKind::InvalidData.into()),
+                DecodeResult::CorruptBody(_) | DecodeResult::CorruptHeader => {
+                    return Err(std::io::ErrorKind::InvalidData.into());
+                }
             }
         }
     }
@@ -137,26 +139,28 @@ mod tests {
         Box::pin(async move { serve(&node.net, PORT, double).await })
     }
 
-    async fn ask(mut caller: Caller<u32, u32>, numbers: &[u32]) -> Vec<Result<u32, CallError>> {
-        let mut answers = Vec::new();
+    async fn call_each(mut caller: Caller<u32, u32>, numbers: &[u32]) -> Vec<Result<u32, CallError>> {
+        let mut replies = Vec::new();
         for number in numbers {
-            answers.push(caller.call(&"n1".into(), number).await);
+            replies.push(caller.call(&"n1".into(), number).await);
         }
-        answers
+        replies
     }
 
     #[test]
-    fn an_answer_that_comes_too_late_is_lost_and_not_taken_for_the_next() {
+    fn late_reply_is_not_matched_to_the_next_request() {
         let mut cluster = Cluster::start(1, slow_doubler);
-        let answers =
-            cluster.ask(|net| async { ask(Caller::new(net, PORT, Duration::from_millis(300)), &[7, 400, 8]).await });
-        assert!(matches!(answers[..], [Ok(14), Err(CallError::Lost(_)), Ok(16)]), "{answers:?}");
+        let replies = cluster.run_client(|net| async {
+            call_each(Caller::new(net, PORT, Duration::from_millis(300)), &[7, 400, 8]).await
+        });
+        assert!(matches!(replies[..], [Ok(14), Err(CallError::Lost(_)), Ok(16)]), "{replies:?}");
     }
 
     #[test]
-    fn what_nobody_listens_to_is_not_sent() {
+    fn request_to_a_closed_port_fails_as_not_sent() {
         let mut cluster = Cluster::start(1, slow_doubler);
-        let answers = cluster.ask(|net| async { ask(Caller::new(net, PORT + 1, Duration::from_secs(1)), &[7]).await });
-        assert!(matches!(answers[..], [Err(CallError::NotSent(_))]), "{answers:?}");
+        let replies = cluster
+            .run_client(|net| async { call_each(Caller::new(net, PORT + 1, Duration::from_secs(1)), &[7]).await });
+        assert!(matches!(replies[..], [Err(CallError::NotSent(_))]), "{replies:?}");
     }
 }

@@ -10,7 +10,7 @@ use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 /// Between two tries to take a connection when the machine refuses.
-const PAUSE: Duration = Duration::from_millis(50);
+const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(50);
 
 /// A connected socket.
 #[derive(Debug)]
@@ -27,14 +27,14 @@ pub(super) enum Acceptor {
 
 impl Socket {
     /// Connects inside the simulation; with the port of this side.
-    pub(super) async fn simulated(host: &str, port: u16) -> io::Result<(Socket, u16)> {
+    pub(super) async fn connect_simulated(host: &str, port: u16) -> io::Result<(Socket, u16)> {
         let stream = turmoil::net::TcpStream::connect((host, port)).await?;
         let port = stream.local_addr().map_or(0, |address| address.port());
         Ok((Socket::Simulated(stream), port))
     }
 
     /// Connects to a real address; with the port of this side.
-    pub(super) async fn real(address: SocketAddr) -> io::Result<(Socket, u16)> {
+    pub(super) async fn connect_real(address: SocketAddr) -> io::Result<(Socket, u16)> {
         let stream = tokio::net::TcpStream::connect(address).await?;
         stream.set_nodelay(true)?;
         let port = stream.local_addr().map_or(0, |address| address.port());
@@ -43,11 +43,11 @@ impl Socket {
 }
 
 impl Acceptor {
-    pub(super) async fn simulated(port: u16) -> io::Result<Acceptor> {
+    pub(super) async fn bind_simulated(port: u16) -> io::Result<Acceptor> {
         turmoil::net::TcpListener::bind(("0.0.0.0", port)).await.map(Acceptor::Simulated)
     }
 
-    pub(super) async fn real(address: SocketAddr) -> io::Result<Acceptor> {
+    pub(super) async fn bind_real(address: SocketAddr) -> io::Result<Acceptor> {
         tokio::net::TcpListener::bind(address).await.map(Acceptor::Real)
     }
 
@@ -60,7 +60,7 @@ impl Acceptor {
                 Ok((Socket::Simulated(stream), address.port(), peer.into()))
             }
             Acceptor::Real(listener) => {
-                let (stream, address) = accepted(listener).await;
+                let (stream, address) = accept_with_retry(listener).await;
                 stream.set_nodelay(true)?;
                 Ok((Socket::Real(stream), address.port(), address.ip().to_string().into()))
             }
@@ -70,13 +70,13 @@ impl Acceptor {
 
 /// The next connection. One that broke before it was taken, or a machine that has no descriptors left for a while, is no
 /// reason to end.
-async fn accepted(listener: &tokio::net::TcpListener) -> (tokio::net::TcpStream, SocketAddr) {
+async fn accept_with_retry(listener: &tokio::net::TcpListener) -> (tokio::net::TcpStream, SocketAddr) {
     loop {
         match listener.accept().await {
-            Ok(accepted) => return accepted,
+            Ok(connection) => return connection,
             Err(error) => {
                 tracing::warn!("could not accept a connection: {error}");
-                tokio::time::sleep(PAUSE).await;
+                tokio::time::sleep(ACCEPT_RETRY_DELAY).await;
             }
         }
     }

@@ -11,14 +11,14 @@ use crate::net::message_log;
 #[derive(Clone, Debug)]
 pub struct Clock {
     /// The true time.
-    truth: fn() -> Duration,
+    time_source: fn() -> Duration,
     skew: Arc<Mutex<Skew>>,
 }
 
 /// A clock in the simulation.
 impl Default for Clock {
     fn default() -> Clock {
-        Clock::reading(|| START + message_log::now())
+        Clock::from_time_source(|| START + message_log::now())
     }
 }
 
@@ -34,10 +34,11 @@ struct Skew {
 pub const START: Duration = Duration::from_secs(1_000_000);
 
 impl Clock {
-    /// A clock that is right as long as nobody sets it: it reads `truth`, time since an epoch that all machines share.
+    /// A clock that is right as long as nobody sets it: it reads `time_source`, time since an epoch that all machines
+    /// share.
     #[doc(hidden)]
-    pub fn reading(truth: fn() -> Duration) -> Clock {
-        Clock { truth, skew: Arc::default() }
+    pub fn from_time_source(time_source: fn() -> Duration) -> Clock {
+        Clock { time_source, skew: Arc::default() }
     }
 
     /// What the clock shows: time since an epoch that all machines share.
@@ -45,15 +46,15 @@ impl Clock {
         let skew = *self.skew();
         let now_ns = self.true_ns();
         let drift_ns = (now_ns - skew.drifting_since_ns) * i128::from(skew.drift_ppm) / 1_000_000;
-        let shown_ns = now_ns + skew.offset_ns + drift_ns;
-        Duration::from_nanos(u64::try_from(shown_ns.max(0)).unwrap_or(u64::MAX))
+        let skewed_ns = now_ns + skew.offset_ns + drift_ns;
+        Duration::from_nanos(u64::try_from(skewed_ns.max(0)).unwrap_or(u64::MAX))
     }
 
     /// How far the clock is ahead of the true time; negative if it is behind.
     #[doc(hidden)]
     pub fn ahead_ms(&self) -> i64 {
-        let wrong_ns = as_ns(self.now()) - self.true_ns();
-        i64::try_from(wrong_ns / 1_000_000).unwrap_or(i64::MAX)
+        let skew_ns = as_ns(self.now()) - self.true_ns();
+        i64::try_from(skew_ns / 1_000_000).unwrap_or(i64::MAX)
     }
 
     /// Sets the clock ahead by `ms`, or back if that is negative.
@@ -75,12 +76,12 @@ impl Clock {
 
     /// Sets the clock right, as a time server does.
     #[doc(hidden)]
-    pub fn correct(&self) {
+    pub fn reset_skew(&self) {
         *self.skew() = Skew::default();
     }
 
     fn true_ns(&self) -> i128 {
-        as_ns((self.truth)())
+        as_ns((self.time_source)())
     }
 
     fn skew(&self) -> std::sync::MutexGuard<'_, Skew> {
@@ -99,18 +100,18 @@ mod tests {
     use super::{Clock, START};
 
     #[test]
-    fn a_jump_is_shown_and_corrected() {
+    fn jump_skews_the_clock_until_it_is_reset() {
         let clock = Clock::default();
         clock.jump(-1500);
         assert_eq!(clock.ahead_ms(), -1500);
         clock.drift(1000, Duration::ZERO);
-        clock.correct();
+        clock.reset_skew();
         assert_eq!(clock.ahead_ms(), 0);
     }
 
     #[test]
-    fn a_drift_counts_from_its_beginning() {
-        let clock = Clock::reading(|| START + Duration::from_secs(30));
+    fn drift_accumulates_from_its_start_time() {
+        let clock = Clock::from_time_source(|| START + Duration::from_secs(30));
         clock.drift(100_000, Duration::from_secs(20));
         assert_eq!(clock.ahead_ms(), 1000);
         clock.drift(-100_000, Duration::from_secs(25));

@@ -1,11 +1,13 @@
 //! Labelled streams of randomness: the same seed and label give the same dice, whatever else is drawn.
 
+#[doc(hidden)]
+pub use crate::compat::in_node_dice::*;
 use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::SeedableRng;
 use sha2::{Digest, Sha256};
 
 /// The stream of `seed` that `label` names.
-pub fn dice(seed: u64, label: &str) -> ChaCha8Rng {
+pub fn labeled_rng(seed: u64, label: &str) -> ChaCha8Rng {
     let mut hash = Sha256::new();
     hash.update(seed.to_le_bytes());
     hash.update(label.as_bytes());

@@ -27,9 +27,9 @@ impl FailStop {
     }
 
     /// What the disk gave. Of a disk that has failed nobody ever gets an answer.
-    pub async fn checked<T>(&self, result: Result<T, DiskError>) -> T {
+    pub async fn unwrap_or_halt<T>(&self, result: Result<T, DiskError>) -> T {
         match result {
-            Ok(done) if self.0.get().is_none() => done,
+            Ok(value) if self.0.get().is_none() => value,
             Ok(_) => pending().await,
             Err(error) => {
                 self.0.set(Some(error));
@@ -40,11 +40,11 @@ impl FailStop {
 
     /// Does the node's work until the disk fails.
     pub async fn guard(&self, work: impl Future<Output = Result<(), NodeError>>) -> Result<(), NodeError> {
-        let mut failure = self.0.follow();
+        let mut failure = self.0.subscribe();
         tokio::select! {
             biased;
-            error = failure.first(Clone::clone) => Err(error.into()),
-            ended = work => ended,
+            error = failure.wait_for(Clone::clone) => Err(error.into()),
+            result = work => result,
         }
     }
 }
@@ -57,19 +57,19 @@ mod tests {
     use crate::node::disk::DiskError;
 
     #[test]
-    fn a_node_whose_disk_has_failed_ends_and_answers_nobody_any_more() {
+    fn node_stops_and_never_responds_after_a_disk_failure() {
         let fail_stop = FailStop::new();
-        assert_eq!(fail_stop.checked(Ok(1)).now_or_never(), Some(1));
+        assert_eq!(fail_stop.unwrap_or_halt(Ok(1)).now_or_never(), Some(1));
         let mut node = Box::pin(fail_stop.guard(std::future::pending()));
         assert!((&mut node).now_or_never().is_none(), "the node keeps running while its disk is healthy");
-        assert_eq!(fail_stop.checked::<u8>(Err(DiskError::SyncFailed)).now_or_never(), None);
+        assert_eq!(fail_stop.unwrap_or_halt::<u8>(Err(DiskError::SyncFailed)).now_or_never(), None);
         assert_eq!(
-            fail_stop.checked(Ok(2)).now_or_never(),
+            fail_stop.unwrap_or_halt(Ok(2)).now_or_never(),
             None,
             "a success after a disk failure must not be returned"
         );
-        let ended =
+        let error =
             node.now_or_never().expect("the node should stop").expect_err("the node should report the disk failure");
-        assert_eq!(ended.to_string(), DiskError::SyncFailed.to_string());
+        assert_eq!(error.to_string(), DiskError::SyncFailed.to_string());
     }
 }

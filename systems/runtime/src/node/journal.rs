@@ -9,7 +9,9 @@ use std::marker::PhantomData;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use crate::net::frame::{First, encode, first};
+#[doc(hidden)]
+pub use crate::compat::in_node_journal::*;
+use crate::net::frame::{DecodeResult, decode_first, encode};
 use crate::node::disk::{Disk, DiskError};
 
 /// A journal of records of one type.
@@ -28,7 +30,7 @@ impl<T> Clone for Journal<T> {
 
 /// Why a node can't start from its journal.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum BadJournal {
+pub enum JournalError {
     /// A record that was complete is not any more.
     #[error("{name} is damaged at byte {at_bytes}: the disk returned what was never written")]
     Damaged {
@@ -44,21 +46,21 @@ pub enum BadJournal {
 
 impl<T: Serialize + DeserializeOwned> Journal<T> {
     /// Opens a journal and reads all its records.
-    pub fn open(disk: &Disk, name: &'static str) -> Result<(Journal<T>, Vec<T>), BadJournal> {
-        let (records, at_bytes, end) = read(&disk.read(name)?);
-        if matches!(end, First::Damaged(_) | First::Lost) {
-            return Err(BadJournal::Damaged { name, at_bytes });
+    pub fn open(disk: &Disk, name: &'static str) -> Result<(Journal<T>, Vec<T>), JournalError> {
+        let (records, valid_bytes, tail) = decode_records(&disk.read(name)?);
+        if matches!(tail, DecodeResult::CorruptBody(_) | DecodeResult::CorruptHeader) {
+            return Err(JournalError::Damaged { name, at_bytes: valid_bytes });
         }
         // Also what an earlier process appended and never synced is read here: it is made durable before anybody acts on it.
-        disk.truncate(name, at_bytes)?;
+        disk.truncate(name, valid_bytes)?;
         Ok((Journal { disk: disk.clone(), name, records: PhantomData }, records))
     }
 
     /// The same with a bug: the torn end stays where it is, and whatever can't be read is taken for one, with all that was
     /// appended behind it.
     #[doc(hidden)]
-    pub fn open_torn(disk: &Disk, name: &'static str) -> Result<(Journal<T>, Vec<T>), BadJournal> {
-        let (records, ..) = read(&disk.read(name)?);
+    pub fn open_without_repair(disk: &Disk, name: &'static str) -> Result<(Journal<T>, Vec<T>), JournalError> {
+        let (records, ..) = decode_records(&disk.read(name)?);
         Ok((Journal { disk: disk.clone(), name, records: PhantomData }, records))
     }
 
@@ -89,25 +91,25 @@ impl<T: Serialize + DeserializeOwned> Journal<T> {
 }
 
 /// The records that `bytes` begin with, how many bytes they take, and what follows them.
-fn read<T: DeserializeOwned>(bytes: &[u8]) -> (Vec<T>, usize, First<T>) {
-    let (mut records, mut at_bytes) = (Vec::new(), 0);
+fn decode_records<T: DeserializeOwned>(bytes: &[u8]) -> (Vec<T>, usize, DecodeResult<T>) {
+    let (mut records, mut valid_bytes) = (Vec::new(), 0);
     loop {
-        match first(&bytes[at_bytes..]) {
-            First::Frame(record, length_bytes) => {
+        match decode_first(&bytes[valid_bytes..]) {
+            DecodeResult::Frame(record, length_bytes) => {
                 records.push(record);
-                at_bytes += length_bytes;
+                valid_bytes += length_bytes;
             }
-            end => return (records, at_bytes, end),
+            tail => return (records, valid_bytes, tail),
         }
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{BadJournal, Journal};
+    use super::{Journal, JournalError};
     use crate::node::disk::SimulatedDisk;
 
-    fn written() -> (SimulatedDisk, Journal<String>) {
+    fn journal_with_two_records() -> (SimulatedDisk, Journal<String>) {
         let disk = SimulatedDisk::default();
         let (journal, records) = Journal::<String>::open(&disk.disk(), "journal").unwrap();
         assert!(records.is_empty());
@@ -117,10 +119,10 @@ mod tests {
     }
 
     #[test]
-    fn what_was_written_is_read_back_without_a_torn_end() {
-        let (disk, journal) = written();
-        let whole = disk.disk().read("journal").unwrap().len();
-        disk.disk().truncate("journal", whole - 1).unwrap();
+    fn open_recovers_complete_records_and_drops_a_torn_tail() {
+        let (disk, journal) = journal_with_two_records();
+        let file_len = disk.disk().read("journal").unwrap().len();
+        disk.disk().truncate("journal", file_len - 1).unwrap();
         let (_, records) = Journal::<String>::open(&disk.disk(), "journal").unwrap();
         assert_eq!(records, ["one"]);
         journal.append(&"three".to_owned()).unwrap();
@@ -128,38 +130,38 @@ mod tests {
     }
 
     #[test]
-    fn what_is_appended_behind_a_torn_record_is_refused_and_forgotten_where_that_is_not_cut_off() {
-        let (disk, _) = written();
-        let whole = disk.disk().read("journal").unwrap().len();
-        disk.disk().truncate("journal", whole - 1).unwrap();
-        let (journal, records) = Journal::<String>::open_torn(&disk.disk(), "journal").unwrap();
+    fn records_after_an_unrepaired_torn_tail_are_unreadable() {
+        let (disk, _) = journal_with_two_records();
+        let file_len = disk.disk().read("journal").unwrap().len();
+        disk.disk().truncate("journal", file_len - 1).unwrap();
+        let (journal, records) = Journal::<String>::open_without_repair(&disk.disk(), "journal").unwrap();
         assert_eq!(records, ["one"]);
         journal.append(&"three".to_owned()).unwrap();
-        assert_eq!(Journal::<String>::open_torn(&disk.disk(), "journal").unwrap().1, ["one"]);
-        assert!(matches!(Journal::<String>::open(&disk.disk(), "journal"), Err(BadJournal::Damaged { .. })));
+        assert_eq!(Journal::<String>::open_without_repair(&disk.disk(), "journal").unwrap().1, ["one"]);
+        assert!(matches!(Journal::<String>::open(&disk.disk(), "journal"), Err(JournalError::Damaged { .. })));
     }
 
     #[test]
-    fn what_a_restart_read_survives_the_next_power_loss() {
-        let (disk, _) = written();
-        let (_, read) = Journal::<String>::open(&disk.disk(), "journal").unwrap();
+    fn recovered_records_survive_the_next_power_loss() {
+        let (disk, _) = journal_with_two_records();
+        let (_, recovered_records) = Journal::<String>::open(&disk.disk(), "journal").unwrap();
         disk.lose_unsynced();
-        assert_eq!(Journal::<String>::open(&disk.disk(), "journal").unwrap().1, read);
+        assert_eq!(Journal::<String>::open(&disk.disk(), "journal").unwrap().1, recovered_records);
     }
 
     #[test]
-    fn a_bit_that_flips_anywhere_is_found() {
+    fn detects_a_bit_flip_at_any_position() {
         for at_permille in 0..1000 {
-            let (disk, _) = written();
+            let (disk, _) = journal_with_two_records();
             disk.flip_bit(at_permille, 1);
-            let opened = Journal::<String>::open(&disk.disk(), "journal").map(|(_, records)| records);
-            assert!(matches!(opened, Err(BadJournal::Damaged { .. })), "{at_permille}: {opened:?}");
+            let open_result = Journal::<String>::open(&disk.disk(), "journal").map(|(_, records)| records);
+            assert!(matches!(open_result, Err(JournalError::Damaged { .. })), "{at_permille}: {open_result:?}");
         }
     }
 
     #[test]
-    fn a_rewrite_takes_the_place_of_everything() {
-        let (disk, journal) = written();
+    fn rewrite_replaces_all_records() {
+        let (disk, journal) = journal_with_two_records();
         journal.rewrite(&["three".to_owned()]).unwrap();
         disk.lose_unsynced();
         assert_eq!(Journal::<String>::open(&disk.disk(), "journal").unwrap().1, ["three"]);

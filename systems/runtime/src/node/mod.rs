@@ -31,7 +31,7 @@ use rand_chacha::ChaCha8Rng;
 use crate::net::Net;
 use crate::node::clock::Clock;
 use crate::node::disk::Disk;
-use crate::node::journal::{BadJournal, Journal};
+use crate::node::journal::{Journal, JournalError};
 use crate::node::monitor::InvariantMonitor;
 use crate::node::pause::PauseGate;
 
@@ -95,19 +95,19 @@ pub struct Node {
 
 impl Node {
     /// All nodes, itself included, in the order of their names.
-    pub fn everyone(&self) -> Vec<Arc<str>> {
-        let mut everyone = self.peers.clone();
-        everyone.push(self.id.clone());
-        everyone.sort();
-        everyone
+    pub fn all_nodes(&self) -> Vec<Arc<str>> {
+        let mut nodes = self.peers.clone();
+        nodes.push(self.id.clone());
+        nodes.sort();
+        nodes
     }
 
     /// Begins another incarnation of the node and returns its number, counted from 1 in `journal`. The number is durable then: no two
     /// incarnations have the same.
-    pub async fn begin_incarnation(&self, journal: &'static str) -> Result<u64, BadJournal> {
-        let (counted, incarnations) = Journal::<u64>::open(&self.disk, journal)?;
+    pub async fn begin_incarnation(&self, journal: &'static str) -> Result<u64, JournalError> {
+        let (incarnation_journal, incarnations) = Journal::<u64>::open(&self.disk, journal)?;
         let incarnation = incarnations.last().copied().unwrap_or_default() + 1;
-        counted.write(&incarnation).await?;
+        incarnation_journal.write(&incarnation).await?;
         self.board.begin_incarnation(&self.id, journal, incarnation);
         Ok(incarnation)
     }
@@ -137,5 +137,5 @@ pub type NodeFuture = Pin<Box<dyn Future<Output = Result<(), NodeError>>>>;
 #[track_caller]
 pub fn spawn(task: impl Future<Output = ()> + 'static) {
     // Boxed: the runtime's code for a task is compiled once, not for every future.
-    tokio::task::spawn_local(PauseGate::own().guard(Box::pin(task)));
+    tokio::task::spawn_local(PauseGate::current().guard(Box::pin(task)));
 }

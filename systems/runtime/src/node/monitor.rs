@@ -11,7 +11,7 @@
 //! | `promises` | what all must say alike, and what a node must know after a restart because another relies on it |
 //! | [`states`] | the role of each node, and what it holds: for whoever steps through the run |
 
-mod promises;
+mod guarantees;
 mod replicated_log;
 pub mod states;
 
@@ -33,12 +33,12 @@ pub struct InvariantMonitor(Arc<Mutex<State>>);
 #[derive(Debug, Default)]
 struct State {
     /// Who leads, and since which term.
-    leading: BTreeMap<Arc<str>, u64>,
+    leader_terms: BTreeMap<Arc<str>, u64>,
     /// The first observation for each invariant: later ones must agree with it.
-    first: BTreeMap<Invariant, Observation>,
+    first_observations: BTreeMap<Invariant, Observation>,
     violations: Vec<Violation>,
-    log: replicated_log::Committed,
-    relied_on: promises::ReliedOn,
+    log: replicated_log::CommittedEntries,
+    acknowledged: guarantees::AcknowledgedState,
     states: Vec<states::NodeState>,
     annotations: crate::annotations::Annotations,
 }
@@ -102,55 +102,55 @@ pub struct Violation {
 
 impl InvariantMonitor {
     /// `node` says that it leads, since this term or epoch, in which nobody else ever does.
-    pub fn lead(&self, node: &Arc<str>, term: u64) {
+    pub fn record_leader(&self, node: &Arc<str>, term: u64) {
         let mut state = self.state();
-        state.leading.insert(node.clone(), term);
+        state.leader_terms.insert(node.clone(), term);
         state.check(Invariant::Leader(term), node, term);
     }
 
     /// `node` says that it was elected in `term`, where it takes so many votes, its own among them.
-    pub fn elected(&self, node: &Arc<str>, term: u64, majority: usize) {
-        self.vote(node, term, node);
-        self.chosen(node, term, majority);
+    pub fn record_election(&self, node: &Arc<str>, term: u64, majority: usize) {
+        self.record_vote(node, term, node);
+        self.record_election_without_self_vote(node, term, majority);
     }
 
     /// The same of a node that need not have voted for itself.
-    pub fn chosen(&self, node: &Arc<str>, term: u64, majority: usize) {
+    pub fn record_election_without_self_vote(&self, node: &Arc<str>, term: u64, majority: usize) {
         let mut state = self.state();
-        let is_for_it = |(invariant, observation): &(&Invariant, &Observation)| {
-            matches!(invariant, Invariant::Vote(_, of) if *of == term) && observation.node == *node
+        let is_vote_for_node = |(invariant, observation): &(&Invariant, &Observation)| {
+            matches!(invariant, Invariant::Vote(_, vote_term) if *vote_term == term) && observation.node == *node
         };
-        if state.first.iter().filter(is_for_it).count() < majority {
+        if state.first_observations.iter().filter(is_vote_for_node).count() < majority {
             let observation = Observation::new(node, term);
-            state.contradict(Invariant::Majority(majority), observation.clone(), observation);
+            state.record_violation(Invariant::Majority(majority), observation.clone(), observation);
         }
         drop(state);
-        self.lead(node, term);
+        self.record_leader(node, term);
     }
 
     /// `node` says that it does not lead.
-    pub fn follow(&self, node: &Arc<str>) {
-        self.state().leading.remove(node);
+    pub fn record_follower(&self, node: &Arc<str>) {
+        self.state().leader_terms.remove(node);
     }
 
     /// `node` says that the entry at `index` of the log that all nodes share is that of `term`, for good.
-    pub fn commit(&self, node: &Arc<str>, index: u64, term: u64) {
+    pub fn record_commit(&self, node: &Arc<str>, index: u64, term: u64) {
         self.state().check(Invariant::Committed(index), node, term);
     }
 
     /// `voter` gave `candidate` its vote in `term`.
-    pub fn vote(&self, voter: &Arc<str>, term: u64, candidate: &Arc<str>) {
+    pub fn record_vote(&self, voter: &Arc<str>, term: u64, candidate: &Arc<str>) {
         self.state().check(Invariant::Vote(voter.clone(), term), candidate, term);
     }
 
     /// `voter`, which starts, remembers this term as its last one, and whom it voted for in it.
-    pub fn remember(&self, voter: &Arc<str>, term: u64, candidate: Option<&Arc<str>>) {
+    pub fn check_recovered_vote(&self, voter: &Arc<str>, term: u64, candidate: Option<&Arc<str>>) {
         let mut state = self.state();
         let (earliest, latest) = (Invariant::Vote(voter.clone(), 0), Invariant::Vote(voter.clone(), u64::MAX));
-        let Some((_, given)) = state.first.range(earliest..=latest).next_back() else { return };
-        if term < given.term || (term == given.term && candidate != Some(&given.node)) {
-            let given = given.clone();
-            state.contradict(Invariant::Memory(voter.clone()), given, Observation::new(voter, term));
+        let Some((_, last_vote)) = state.first_observations.range(earliest..=latest).next_back() else { return };
+        if term < last_vote.term || (term == last_vote.term && candidate != Some(&last_vote.node)) {
+            let last_vote = last_vote.clone();
+            state.record_violation(Invariant::Memory(voter.clone()), last_vote, Observation::new(voter, term));
         }
     }
 
@@ -162,7 +162,7 @@ impl InvariantMonitor {
     /// The node that leads since the highest term, if any says that it leads.
     pub fn leader(&self) -> Option<Arc<str>> {
         let state = self.state();
-        state.leading.iter().max_by_key(|(_, term)| **term).map(|(node, _)| node.clone())
+        state.leader_terms.iter().max_by_key(|(_, term)| **term).map(|(node, _)| node.clone())
     }
 
     /// The first violation of each kind of invariant.
@@ -180,9 +180,9 @@ impl State {
     /// Compares what a node says with what was said first.
     fn check(&mut self, invariant: Invariant, node: &Arc<str>, term: u64) {
         let observation = || Observation::new(node, term);
-        let first = match self.first.entry(invariant.clone()) {
-            Entry::Vacant(nothing) => {
-                nothing.insert(observation());
+        let first = match self.first_observations.entry(invariant.clone()) {
+            Entry::Vacant(entry) => {
+                entry.insert(observation());
                 return;
             }
             Entry::Occupied(first) => first.into_mut(),
@@ -194,14 +194,14 @@ impl State {
         };
         if !agrees {
             let first = first.clone();
-            self.contradict(invariant, first, observation());
+            self.record_violation(invariant, first, observation());
         }
     }
 
     /// The first of its kind is enough.
-    fn contradict(&mut self, invariant: Invariant, first: Observation, second: Observation) {
+    fn record_violation(&mut self, invariant: Invariant, first: Observation, second: Observation) {
         let kind = std::mem::discriminant(&invariant);
-        if !self.violations.iter().any(|known| std::mem::discriminant(&known.invariant) == kind) {
+        if !self.violations.iter().any(|violation| std::mem::discriminant(&violation.invariant) == kind) {
             self.violations.push(Violation { invariant, first, second });
         }
     }
@@ -211,102 +211,108 @@ impl State {
 mod tests {
     use super::*;
 
-    fn contradicted(monitor: &InvariantMonitor) -> Vec<(Invariant, String, String)> {
-        let summary = |one: Violation| (one.invariant, one.first.node.to_string(), one.second.node.to_string());
-        monitor.violations().into_iter().map(summary).collect()
+    fn violation_summaries(monitor: &InvariantMonitor) -> Vec<(Invariant, String, String)> {
+        let summarize = |violation: Violation| {
+            (violation.invariant, violation.first.node.to_string(), violation.second.node.to_string())
+        };
+        monitor.violations().into_iter().map(summarize).collect()
     }
 
     #[test]
-    fn the_leader_of_the_highest_term_is_the_one_that_leads() {
+    fn leader_returns_the_node_with_the_highest_term() {
         let (monitor, [a, b]) = (InvariantMonitor::default(), ["a", "b"].map(Arc::from));
-        monitor.lead(&b, 2);
-        monitor.lead(&a, 1);
+        monitor.record_leader(&b, 2);
+        monitor.record_leader(&a, 1);
         assert_eq!(monitor.leader(), Some(b.clone()));
-        monitor.follow(&b);
+        monitor.record_follower(&b);
         assert_eq!(monitor.leader(), Some(a));
     }
 
     #[test]
-    fn a_term_has_one_leader_which_may_lead_in_it_again() {
+    fn detects_two_different_leaders_in_one_term() {
         let (monitor, [a, b]) = (InvariantMonitor::default(), ["a", "b"].map(Arc::from));
-        monitor.lead(&a, 1);
-        monitor.follow(&a);
-        monitor.lead(&a, 1);
-        monitor.lead(&b, 2);
-        assert_eq!(contradicted(&monitor), []);
-        monitor.lead(&b, 1);
-        monitor.lead(&a, 2);
+        monitor.record_leader(&a, 1);
+        monitor.record_follower(&a);
+        monitor.record_leader(&a, 1);
+        monitor.record_leader(&b, 2);
+        assert_eq!(violation_summaries(&monitor), []);
+        monitor.record_leader(&b, 1);
+        monitor.record_leader(&a, 2);
         assert_eq!(
-            contradicted(&monitor),
+            violation_summaries(&monitor),
             [(Invariant::Leader(1), "a".into(), "b".into())],
             "only the first violation is reported"
         );
     }
 
     #[test]
-    fn all_commit_the_same_entry_and_so_does_a_node_in_its_next_life() {
+    fn detects_conflicting_commits_even_from_the_same_node() {
         let (monitor, [a, b]) = (InvariantMonitor::default(), ["a", "b"].map(Arc::from));
-        monitor.commit(&a, 1, 1);
-        monitor.commit(&b, 1, 1);
-        monitor.commit(&a, 2, 1);
-        assert_eq!(contradicted(&monitor), []);
-        monitor.commit(&a, 2, 3);
-        assert_eq!(contradicted(&monitor), [(Invariant::Committed(2), "a".into(), "a".into())]);
+        monitor.record_commit(&a, 1, 1);
+        monitor.record_commit(&b, 1, 1);
+        monitor.record_commit(&a, 2, 1);
+        assert_eq!(violation_summaries(&monitor), []);
+        monitor.record_commit(&a, 2, 3);
+        assert_eq!(violation_summaries(&monitor), [(Invariant::Committed(2), "a".into(), "a".into())]);
     }
 
     #[test]
-    fn a_node_votes_once_in_a_term() {
+    fn detects_a_double_vote_in_one_term() {
         let (monitor, [a, b, c]) = (InvariantMonitor::default(), ["a", "b", "c"].map(Arc::from));
-        monitor.vote(&a, 2, &b);
-        monitor.vote(&a, 3, &c);
-        monitor.vote(&a, 2, &b);
-        monitor.vote(&b, 2, &c);
-        assert_eq!(contradicted(&monitor), []);
-        monitor.vote(&a, 2, &c);
-        assert_eq!(contradicted(&monitor), [(Invariant::Vote(a, 2), "b".into(), "c".into())]);
+        monitor.record_vote(&a, 2, &b);
+        monitor.record_vote(&a, 3, &c);
+        monitor.record_vote(&a, 2, &b);
+        monitor.record_vote(&b, 2, &c);
+        assert_eq!(violation_summaries(&monitor), []);
+        monitor.record_vote(&a, 2, &c);
+        assert_eq!(violation_summaries(&monitor), [(Invariant::Vote(a, 2), "b".into(), "c".into())]);
     }
 
     #[test]
-    fn whoever_leads_has_the_votes_of_a_majority_in_that_term() {
+    fn detects_a_leader_without_a_majority() {
         let (monitor, [a, b, c]) = (InvariantMonitor::default(), ["a", "b", "c"].map(Arc::from));
-        monitor.vote(&b, 2, &a);
-        monitor.elected(&a, 2, 2);
+        monitor.record_vote(&b, 2, &a);
+        monitor.record_election(&a, 2, 2);
         assert_eq!(monitor.leader(), Some(a.clone()));
-        monitor.vote(&b, 3, &c);
-        monitor.vote(&b, 4, &a);
-        assert_eq!(contradicted(&monitor), []);
-        monitor.elected(&a, 3, 2);
-        assert_eq!(contradicted(&monitor), [(Invariant::Majority(2), "a".into(), "a".into())]);
+        monitor.record_vote(&b, 3, &c);
+        monitor.record_vote(&b, 4, &a);
+        assert_eq!(violation_summaries(&monitor), []);
+        monitor.record_election(&a, 3, 2);
+        assert_eq!(violation_summaries(&monitor), [(Invariant::Majority(2), "a".into(), "a".into())]);
     }
 
     #[test]
-    fn no_life_is_lived_twice() {
+    fn detects_a_reused_incarnation_number() {
         let (monitor, [a, b]) = (InvariantMonitor::default(), ["a", "b"].map(Arc::from));
         monitor.begin_incarnation(&a, "lives", 1);
         monitor.begin_incarnation(&a, "raft", 1);
         monitor.begin_incarnation(&b, "lives", 1);
         monitor.begin_incarnation(&a, "lives", 2);
-        assert_eq!(contradicted(&monitor), []);
+        assert_eq!(violation_summaries(&monitor), []);
         monitor.begin_incarnation(&a, "lives", 2);
-        assert_eq!(contradicted(&monitor), [(Invariant::Incarnation(a, "lives", 2), "a".into(), "a".into())]);
+        assert_eq!(violation_summaries(&monitor), [(Invariant::Incarnation(a, "lives", 2), "a".into(), "a".into())]);
     }
 
     #[test]
-    fn a_node_remembers_its_last_vote_unless_it_has_met_a_later_term() {
+    fn recovered_vote_must_match_unless_the_term_is_later() {
         let [a, b, c] = ["a", "b", "c"].map(Arc::from);
-        let remembering = |term, candidate| {
+        let violations_after_recovery = |term, candidate| {
             let monitor = InvariantMonitor::default();
-            monitor.vote(&a, 2, &c);
-            monitor.vote(&a, 3, &b);
-            monitor.vote(&b, 9, &b);
-            monitor.remember(&a, term, candidate);
-            contradicted(&monitor)
+            monitor.record_vote(&a, 2, &c);
+            monitor.record_vote(&a, 3, &b);
+            monitor.record_vote(&b, 9, &b);
+            monitor.check_recovered_vote(&a, term, candidate);
+            violation_summaries(&monitor)
         };
-        let forgot = [(Invariant::Memory(a.clone()), "b".to_owned(), "a".to_owned())];
-        for (term, candidate, summary) in
-            [(3, Some(&b), &[][..]), (4, None, &[]), (3, None, &forgot), (3, Some(&c), &forgot), (2, Some(&c), &forgot)]
-        {
-            assert_eq!(remembering(term, candidate), summary, "term {term}, {candidate:?}");
+        let forgotten_vote = [(Invariant::Memory(a.clone()), "b".to_owned(), "a".to_owned())];
+        for (term, candidate, expected) in [
+            (3, Some(&b), &[][..]),
+            (4, None, &[]),
+            (3, None, &forgotten_vote),
+            (3, Some(&c), &forgotten_vote),
+            (2, Some(&c), &forgotten_vote),
+        ] {
+            assert_eq!(violations_after_recovery(term, candidate), expected, "term {term}, {candidate:?}");
         }
     }
 }

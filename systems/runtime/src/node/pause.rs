@@ -19,63 +19,63 @@ pub struct PauseGate(Arc<Mutex<State>>);
 struct State {
     /// The host that the process runs on, where that is known.
     host: Option<Arc<str>>,
-    shut: bool,
-    waiting: Vec<Waker>,
+    is_paused: bool,
+    wakers: Vec<Waker>,
 }
 
 tokio::task_local! {
     /// The gate of the process that the present task belongs to.
-    static OWN: PauseGate;
+    static CURRENT_GATE: PauseGate;
 }
 
 impl PauseGate {
     /// The gate of a process on this host.
-    pub fn of(host: &str) -> PauseGate {
+    pub fn for_host(host: &str) -> PauseGate {
         PauseGate(Arc::new(Mutex::new(State { host: Some(host.into()), ..State::default() })))
     }
 
     /// The host of the process that the present task belongs to.
-    pub fn present_host() -> Option<Arc<str>> {
-        OWN.try_with(|gate| gate.0.lock().expect("the mutex is not poisoned").host.clone()).ok().flatten()
+    pub fn current_host() -> Option<Arc<str>> {
+        CURRENT_GATE.try_with(|gate| gate.0.lock().expect("the mutex is not poisoned").host.clone()).ok().flatten()
     }
 
     /// Pauses the process.
-    pub fn shut(&self) {
-        self.0.lock().expect("the mutex is not poisoned").shut = true;
+    pub fn pause(&self) {
+        self.0.lock().expect("the mutex is not poisoned").is_paused = true;
     }
 
     /// Resumes the process.
-    pub fn open(&self) {
-        let waiting = {
+    pub fn resume(&self) {
+        let wakers = {
             let mut state = self.0.lock().expect("the mutex is not poisoned");
-            state.shut = false;
-            std::mem::take(&mut state.waiting)
+            state.is_paused = false;
+            std::mem::take(&mut state.wakers)
         };
-        for waker in waiting {
+        for waker in wakers {
             waker.wake();
         }
     }
 
     /// Whether the process is paused.
-    pub fn is_shut(&self) -> bool {
-        self.0.lock().expect("the mutex is not poisoned").shut
+    pub fn is_paused(&self) -> bool {
+        self.0.lock().expect("the mutex is not poisoned").is_paused
     }
 
     /// Runs a process behind this gate, with all the tasks that it spawns.
     pub async fn guard<T>(self, process: LocalBoxFuture<'static, T>) -> T {
-        OWN.scope(self.clone(), Guarded { gate: self, process }).await
+        CURRENT_GATE.scope(self.clone(), GatedFuture { gate: self, process }).await
     }
 
     /// The gate of the process that the present task belongs to; one that is never shut if it belongs to none.
-    pub(crate) fn own() -> PauseGate {
-        OWN.try_with(Clone::clone).unwrap_or_default()
+    pub(crate) fn current() -> PauseGate {
+        CURRENT_GATE.try_with(Clone::clone).unwrap_or_default()
     }
 
     /// Whether the process runs; if not, the task is woken when it does.
     fn poll_open(&self, cx: &Context<'_>) -> Poll<()> {
         let mut state = self.0.lock().expect("the mutex is not poisoned");
-        if state.shut {
-            state.waiting.push(cx.waker().clone());
+        if state.is_paused {
+            state.wakers.push(cx.waker().clone());
             return Poll::Pending;
         }
         Poll::Ready(())
@@ -83,12 +83,12 @@ impl PauseGate {
 }
 
 /// A future that is not polled while the gate is shut.
-struct Guarded<T> {
+struct GatedFuture<T> {
     gate: PauseGate,
     process: LocalBoxFuture<'static, T>,
 }
 
-impl<T> Future for Guarded<T> {
+impl<T> Future for GatedFuture<T> {
     type Output = T;
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<T> {

@@ -14,13 +14,13 @@ pub struct Watched<T>(Arc<Shared<T>>);
 
 #[derive(Debug)]
 struct Shared<T> {
-    current: Mutex<Version<T>>,
-    changed: Notify,
+    current: Mutex<VersionedValue<T>>,
+    change_notifier: Notify,
 }
 
 #[derive(Debug)]
-struct Version<T> {
-    number: u64,
+struct VersionedValue<T> {
+    version: u64,
     value: T,
 }
 
@@ -32,7 +32,10 @@ impl<T> Clone for Watched<T> {
 
 impl<T: Clone> Watched<T> {
     pub fn new(value: T) -> Watched<T> {
-        Watched(Arc::new(Shared { current: Mutex::new(Version { number: 0, value }), changed: Notify::new() }))
+        Watched(Arc::new(Shared {
+            current: Mutex::new(VersionedValue { version: 0, value }),
+            change_notifier: Notify::new(),
+        }))
     }
 
     pub fn get(&self) -> T {
@@ -43,52 +46,52 @@ impl<T: Clone> Watched<T> {
     pub fn set(&self, value: T) {
         {
             let mut current = self.current();
-            current.number += 1;
+            current.version += 1;
             current.value = value;
         }
-        self.0.changed.notify_waiters();
+        self.0.change_notifier.notify_waiters();
     }
 
     /// A reader that waits for what changes after this call.
-    pub fn follow(&self) -> Follower<T> {
-        Follower { seen: self.current().number, watched: self.clone() }
+    pub fn subscribe(&self) -> Subscriber<T> {
+        Subscriber { seen_version: self.current().version, watched: self.clone() }
     }
 
-    fn current(&self) -> MutexGuard<'_, Version<T>> {
+    fn current(&self) -> MutexGuard<'_, VersionedValue<T>> {
         self.0.current.lock().expect("the mutex is not poisoned")
     }
 }
 
 /// A reader that knows which change it has seen last.
 #[derive(Debug)]
-pub struct Follower<T> {
+pub struct Subscriber<T> {
     watched: Watched<T>,
-    seen: u64,
+    seen_version: u64,
 }
 
-impl<T: Clone> Follower<T> {
+impl<T: Clone> Subscriber<T> {
     /// Waits for a change that was not seen; it is then.
     pub async fn changed(&mut self) {
         loop {
             // Made before the look: a change in between wakes it.
-            let changed = self.watched.0.changed.notified();
-            let number = self.watched.current().number;
-            if number != self.seen {
-                self.seen = number;
+            let notified = self.watched.0.change_notifier.notified();
+            let version = self.watched.current().version;
+            if version != self.seen_version {
+                self.seen_version = version;
                 return;
             }
-            changed.await;
+            notified.await;
         }
     }
 
-    /// The value as soon as `pick` takes something of it.
-    pub async fn first<R>(&mut self, pick: impl Fn(&T) -> Option<R>) -> R {
+    /// The value as soon as `extract` takes something of it.
+    pub async fn wait_for<R>(&mut self, extract: impl Fn(&T) -> Option<R>) -> R {
         loop {
             {
                 let current = self.watched.current();
-                self.seen = current.number;
-                if let Some(picked) = pick(&current.value) {
-                    return picked;
+                self.seen_version = current.version;
+                if let Some(result) = extract(&current.value) {
+                    return result;
                 }
             }
             self.changed().await;
@@ -107,42 +110,42 @@ mod tests {
     use super::Watched;
 
     #[test]
-    fn a_change_is_seen_once_and_the_value_as_often_as_it_is_asked_for() {
+    fn change_is_reported_once_and_the_value_stays_readable() {
         let watched = Watched::new(None);
-        let mut follower = watched.follow();
-        assert!(follower.changed().now_or_never().is_none(), "nothing has changed");
-        assert!(follower.first(|value| *value).now_or_never().is_none(), "the value is not set yet");
+        let mut subscriber = watched.subscribe();
+        assert!(subscriber.changed().now_or_never().is_none(), "nothing has changed");
+        assert!(subscriber.wait_for(|value| *value).now_or_never().is_none(), "the value is not set yet");
         watched.set(Some(7));
-        assert_eq!(follower.first(|value| *value).now_or_never(), Some(7));
-        assert!(follower.changed().now_or_never().is_none(), "reading the value marks the change as seen");
+        assert_eq!(subscriber.wait_for(|value| *value).now_or_never(), Some(7));
+        assert!(subscriber.changed().now_or_never().is_none(), "reading the value marks the change as seen");
         watched.set(Some(7));
-        assert!(follower.changed().now_or_never().is_some(), "setting the same value counts as a change");
+        assert!(subscriber.changed().now_or_never().is_some(), "setting the same value counts as a change");
         assert_eq!(watched.get(), Some(7));
     }
 
     /// With `tokio::sync::watch` the order of more than one differs from runtime to runtime.
     #[tokio::test(flavor = "current_thread")]
-    async fn tasks_wake_in_the_order_in_which_they_began_to_wait() {
-        let (watched, woken) = (Watched::new(0), Rc::new(RefCell::new(Vec::new())));
+    async fn tasks_wake_in_fifo_order() {
+        let (watched, wake_order) = (Watched::new(0), Rc::new(RefCell::new(Vec::new())));
         let tasks = LocalSet::new();
         tasks
             .run_until(async {
-                let waiting: Vec<_> = (0..40)
+                let handles: Vec<_> = (0..40)
                     .map(|task| {
-                        let (mut follower, woken) = (watched.follow(), woken.clone());
+                        let (mut subscriber, wake_order) = (watched.subscribe(), wake_order.clone());
                         spawn_local(async move {
-                            follower.changed().await;
-                            woken.borrow_mut().push(task);
+                            subscriber.changed().await;
+                            wake_order.borrow_mut().push(task);
                         })
                     })
                     .collect();
                 yield_now().await;
                 watched.set(1);
-                for task in waiting {
+                for task in handles {
                     task.await.expect("no task panics");
                 }
             })
             .await;
-        assert_eq!(*woken.borrow(), (0..40).collect::<Vec<_>>());
+        assert_eq!(*wake_order.borrow(), (0..40).collect::<Vec<_>>());
     }
 }

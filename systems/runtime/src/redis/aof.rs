@@ -10,8 +10,10 @@ use std::fmt;
 
 use bytes::{Bytes, BytesMut};
 
-use super::request::first_request;
+use super::request::parse_request;
 use super::{Engine, Reply, Session, encode_request};
+#[doc(hidden)]
+pub use crate::compat::in_redis_aof::*;
 
 /// What a log brought back.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -26,20 +28,20 @@ pub struct Replayed {
 /// The log is not merely cut short but wrong, so that what follows can't be trusted. Redis
 /// refuses to start on such a file.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct BadLog {
+pub struct CorruptLogError {
     /// Where the bad record starts.
     pub at_byte: usize,
     /// What is wrong with it.
     pub reason: String,
 }
 
-impl fmt::Display for BadLog {
+impl fmt::Display for CorruptLogError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "bad append-only log at byte {}: {}", self.at_byte, self.reason)
     }
 }
 
-impl std::error::Error for BadLog {}
+impl std::error::Error for CorruptLogError {}
 
 /// What becomes of a transaction that a power loss tore within one of its commands.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -52,55 +54,55 @@ pub enum TornTransaction {
 }
 
 /// Loads a log into a fresh engine, up to the last record that is whole.
-pub fn replay(log: &[u8]) -> Result<Replayed, BadLog> {
+pub fn replay(log: &[u8]) -> Result<Replayed, CorruptLogError> {
     replay_with(log, TornTransaction::CutOff)
 }
 
 /// The same, with a choice of what a tear leaves behind.
-pub fn replay_with(log: &[u8], torn: TornTransaction) -> Result<Replayed, BadLog> {
-    let leaves_open = torn == TornTransaction::LeftOpen;
+pub fn replay_with(log: &[u8], torn_policy: TornTransaction) -> Result<Replayed, CorruptLogError> {
+    let leaves_transaction_open = torn_policy == TornTransaction::LeftOpen;
     let mut engine = Engine::default();
     let mut session = Session::default();
-    let (mut at_byte, mut kept_bytes) = (0, 0);
+    let (mut offset, mut kept_bytes) = (0, 0);
     loop {
-        let bad = |reason: String| BadLog { at_byte, reason };
-        let decoded = first_request(&log[at_byte..]).map_err(|error| bad(error.to_string()))?;
+        let corrupt_log_error = |reason: String| CorruptLogError { at_byte: offset, reason };
+        let decoded = parse_request(&log[offset..]).map_err(|error| corrupt_log_error(error.to_string()))?;
         let Some((request, length)) = decoded else {
-            let is_within_a_command = at_byte < log.len();
+            let is_within_a_command = offset < log.len();
             // Deliberate bug in `redis-torn-multi`.
-            let kept_bytes = if leaves_open && is_within_a_command { at_byte } else { kept_bytes };
+            let kept_bytes = if leaves_transaction_open && is_within_a_command { offset } else { kept_bytes };
             return Ok(Replayed { engine, kept_bytes });
         };
         let reply = engine.execute(&mut session, &request).reply;
         // Redis logs a refusal and goes on; only a transaction that was left open has one here, its second `MULTI`.
-        if let Some(reason) = refusal(&reply).filter(|_| !leaves_open) {
-            return Err(bad(reason.to_string()));
+        if let Some(reason) = find_error(&reply).filter(|_| !leaves_transaction_open) {
+            return Err(corrupt_log_error(reason.to_string()));
         }
-        at_byte += length;
+        offset += length;
         if !session.in_transaction() {
-            kept_bytes = at_byte;
+            kept_bytes = offset;
         }
     }
 }
 
 /// Only commands that changed something are logged, so one that is refused is a sign of damage.
-fn refusal(reply: &Reply) -> Option<&str> {
+fn find_error(reply: &Reply) -> Option<&str> {
     match reply {
         Reply::Error(text) => Some(text),
-        Reply::Array(replies) => replies.iter().find_map(refusal),
+        Reply::Array(replies) => replies.iter().find_map(find_error),
         _ => None,
     }
 }
 
 /// The record of one write.
-pub(super) fn record(request: &[Bytes]) -> Bytes {
+pub(super) fn encode_record(request: &[Bytes]) -> Bytes {
     let mut out = BytesMut::new();
     encode_request(request, &mut out);
     out.freeze()
 }
 
 /// The record of one transaction: nothing if it wrote nothing.
-pub(super) fn transaction_record(writes: &[&Vec<Bytes>]) -> Bytes {
+pub(super) fn encode_transaction_record(writes: &[&Vec<Bytes>]) -> Bytes {
     if writes.is_empty() {
         return Bytes::new();
     }
@@ -118,7 +120,7 @@ mod tests {
     use super::*;
 
     /// Executes lines of words in one session; the log that they leave.
-    fn logged(lines: &[&str]) -> (Engine, Vec<u8>) {
+    fn run_commands(lines: &[&str]) -> (Engine, Vec<u8>) {
         let (mut engine, mut session, mut log) = (Engine::default(), Session::default(), Vec::new());
         for line in lines {
             let request: Vec<Bytes> = line.split(' ').map(|word| Bytes::copy_from_slice(word.as_bytes())).collect();
@@ -128,56 +130,60 @@ mod tests {
     }
 
     #[test]
-    fn reads_refusals_and_discarded_transactions_leave_no_log() {
+    fn reads_errors_and_discarded_transactions_are_not_logged() {
         let lines = ["get a", "incr", "del a", "multi", "set a 1", "discard", "multi", "get a", "exec"];
-        assert!(logged(&lines).1.is_empty());
+        assert!(run_commands(&lines).1.is_empty());
     }
 
     #[test]
-    fn a_torn_transaction_comes_back_not_at_all() {
-        let (before, whole) = logged(&["set a 1"]);
-        let (after, log) = logged(&["set a 1", "multi", "set a 2", "set b 2", "exec"]);
-        for cut in whole.len()..log.len() {
-            let replayed = replay(&log[..cut]).unwrap();
-            assert_eq!((replayed.engine, replayed.kept_bytes), (before.clone(), whole.len()));
+    fn replay_drops_a_torn_transaction_entirely() {
+        let (engine_before, complete_prefix) = run_commands(&["set a 1"]);
+        let (engine_after, log) = run_commands(&["set a 1", "multi", "set a 2", "set b 2", "exec"]);
+        for truncated_len in complete_prefix.len()..log.len() {
+            let replayed = replay(&log[..truncated_len]).unwrap();
+            assert_eq!((replayed.engine, replayed.kept_bytes), (engine_before.clone(), complete_prefix.len()));
         }
-        assert_eq!(replay(&log).unwrap(), Replayed { engine: after, kept_bytes: log.len() });
+        assert_eq!(replay(&log).unwrap(), Replayed { engine: engine_after, kept_bytes: log.len() });
     }
 
     /// What a real `redis-server` 7.0.15 does with the same log.
     #[test]
-    fn a_transaction_that_is_left_open_takes_what_follows_with_it() {
+    fn open_transaction_absorbs_later_commands() {
         let load = |log: &[u8]| replay_with(log, TornTransaction::LeftOpen).unwrap();
-        let (before, whole) = logged(&["set a 1"]);
-        let (_, log) = logged(&["set a 1", "multi", "set torn 2", "set b 2", "exec"]);
-        let torn = load(&log[..log.len() - 5]);
-        assert_eq!((torn.engine, torn.kept_bytes), (before.clone(), log.len() - b"*1\r\n$4\r\nEXEC\r\n".len()));
+        let (engine_before, complete_prefix) = run_commands(&["set a 1"]);
+        let (_, log) = run_commands(&["set a 1", "multi", "set torn 2", "set b 2", "exec"]);
+        let torn_replay = load(&log[..log.len() - 5]);
+        assert_eq!(
+            (torn_replay.engine, torn_replay.kept_bytes),
+            (engine_before.clone(), log.len() - b"*1\r\n$4\r\nEXEC\r\n".len())
+        );
 
         // An acknowledged write is dropped by the next start.
-        let log = [&log[..torn.kept_bytes], &logged(&["set acknowledged 1"]).1].concat();
-        assert_eq!(load(&log), Replayed { engine: before.clone(), kept_bytes: whole.len() });
+        let log = [&log[..torn_replay.kept_bytes], &run_commands(&["set acknowledged 1"]).1].concat();
+        assert_eq!(load(&log), Replayed { engine: engine_before.clone(), kept_bytes: complete_prefix.len() });
 
         // With a later transaction the torn one takes effect.
-        let log = [log, logged(&["multi", "set later 1", "exec"]).1].concat();
-        let (all, _) = logged(&["set a 1", "set torn 2", "set b 2", "set acknowledged 1", "set later 1"]);
-        assert_eq!(load(&log).engine, all);
+        let log = [log, run_commands(&["multi", "set later 1", "exec"]).1].concat();
+        let (expected_engine, _) =
+            run_commands(&["set a 1", "set torn 2", "set b 2", "set acknowledged 1", "set later 1"]);
+        assert_eq!(load(&log).engine, expected_engine);
 
         // Between two commands the tear does no harm.
-        let (_, log) = logged(&["set a 1", "multi", "set torn 2", "set b 2", "exec"]);
+        let (_, log) = run_commands(&["set a 1", "multi", "set torn 2", "set b 2", "exec"]);
         let end = log.len() - b"*1\r\n$4\r\nEXEC\r\n".len();
-        assert_eq!(load(&log[..end]), Replayed { engine: before, kept_bytes: whole.len() });
+        assert_eq!(load(&log[..end]), Replayed { engine: engine_before, kept_bytes: complete_prefix.len() });
     }
 
     #[test]
-    fn a_bad_record_is_told_with_its_place() {
-        let (_, mut log) = logged(&["set a 1"]);
-        let good = log.len();
+    fn reports_the_offset_of_a_corrupt_record() {
+        let (_, mut log) = run_commands(&["set a 1"]);
+        let valid_len = log.len();
         log.extend_from_slice(b"*1\r\n$6\r\nNOSUCH\r\n");
         let error = replay(&log).unwrap_err();
-        assert_eq!(error.at_byte, good);
+        assert_eq!(error.at_byte, valid_len);
         assert!(error.reason.contains("unknown command 'NOSUCH'"), "{error}");
-        log.truncate(good);
+        log.truncate(valid_len);
         log.extend_from_slice(&[0; 8]);
-        assert_eq!(replay(&log).unwrap_err().at_byte, good);
+        assert_eq!(replay(&log).unwrap_err().at_byte, valid_len);
     }
 }

@@ -3,140 +3,147 @@
 use bytes::Bytes;
 
 use super::keyspace::Keyspace;
-use super::reply::{Answered, Refusal, Reply, integer};
+use super::reply::{CommandError, CommandResult, Reply, parse_integer};
 use super::session::{Session, Transaction};
 
 /// The version of Redis that this one answers as.
 const VERSION: &str = "7.0.15";
 
-type Run = fn(&Keyspace, &mut Session, &[Bytes]) -> Answered;
+type Handler = fn(&Keyspace, &mut Session, &[Bytes]) -> CommandResult;
 
 /// A command that reads or changes the session, and at most reads the data.
-pub(super) struct Connection {
+pub(super) struct ConnectionCommand {
     pub(super) name: &'static str,
-    pub(super) least: usize,
-    pub(super) most: usize,
-    pub(super) run: Run,
+    pub(super) min_args: usize,
+    pub(super) max_args: usize,
+    pub(super) handler: Handler,
     /// Runs at once inside a transaction, where the others are queued.
-    pub(super) immediate: bool,
+    pub(super) is_immediate: bool,
 }
 
-const MANY: usize = usize::MAX;
+const UNBOUNDED: usize = usize::MAX;
 
-const COMMANDS: &[Connection] = &[
-    queued("client", 1, MANY, client),
-    immediate("discard", 0, 0, discard),
-    queued("echo", 1, 1, echo),
-    queued("hello", 0, MANY, hello),
-    immediate("multi", 0, 0, multi),
-    queued("ping", 0, MANY, ping),
-    immediate("quit", 0, MANY, quit),
-    immediate("reset", 0, 0, reset),
-    queued("select", 1, 1, select),
-    queued("unwatch", 0, 0, unwatch),
-    queued("wait", 2, 2, wait),
-    immediate("watch", 1, MANY, watch),
+const COMMANDS: &[ConnectionCommand] = &[
+    queued_command("client", 1, UNBOUNDED, client),
+    immediate_command("discard", 0, 0, discard),
+    queued_command("echo", 1, 1, echo),
+    queued_command("hello", 0, UNBOUNDED, hello),
+    immediate_command("multi", 0, 0, multi),
+    queued_command("ping", 0, UNBOUNDED, ping),
+    immediate_command("quit", 0, UNBOUNDED, quit),
+    immediate_command("reset", 0, 0, reset),
+    queued_command("select", 1, 1, select),
+    queued_command("unwatch", 0, 0, unwatch),
+    queued_command("wait", 2, 2, wait),
+    immediate_command("watch", 1, UNBOUNDED, watch),
 ];
 
-const fn queued(name: &'static str, least: usize, most: usize, run: Run) -> Connection {
-    Connection { name, least, most, run, immediate: false }
+const fn queued_command(name: &'static str, min_args: usize, max_args: usize, handler: Handler) -> ConnectionCommand {
+    ConnectionCommand { name, min_args, max_args, handler, is_immediate: false }
 }
 
-const fn immediate(name: &'static str, least: usize, most: usize, run: Run) -> Connection {
-    Connection { name, least, most, run, immediate: true }
+const fn immediate_command(
+    name: &'static str,
+    min_args: usize,
+    max_args: usize,
+    handler: Handler,
+) -> ConnectionCommand {
+    ConnectionCommand { name, min_args, max_args, handler, is_immediate: true }
 }
 
 /// The command of that name in lower case.
-pub(super) fn find(name: &str) -> Option<&'static Connection> {
+pub(super) fn find(name: &str) -> Option<&'static ConnectionCommand> {
     COMMANDS.iter().find(|command| command.name == name)
 }
 
-fn multi(_: &Keyspace, session: &mut Session, _: &[Bytes]) -> Answered {
+fn multi(_: &Keyspace, session: &mut Session, _: &[Bytes]) -> CommandResult {
     if session.in_transaction() {
-        return Err(Refusal::new("ERR MULTI calls can not be nested"));
+        return Err(CommandError::new("ERR MULTI calls can not be nested"));
     }
     session.transaction = Some(Transaction::default());
     Ok(Reply::OK)
 }
 
-fn discard(_: &Keyspace, session: &mut Session, _: &[Bytes]) -> Answered {
+fn discard(_: &Keyspace, session: &mut Session, _: &[Bytes]) -> CommandResult {
     if session.transaction.take().is_none() {
-        return Err(Refusal::new("ERR DISCARD without MULTI"));
+        return Err(CommandError::new("ERR DISCARD without MULTI"));
     }
     session.unwatch();
     Ok(Reply::OK)
 }
 
-fn watch(data: &Keyspace, session: &mut Session, keys: &[Bytes]) -> Answered {
+fn watch(keyspace: &Keyspace, session: &mut Session, keys: &[Bytes]) -> CommandResult {
     if session.in_transaction() {
-        return Err(Refusal::new("ERR WATCH inside MULTI is not allowed"));
+        return Err(CommandError::new("ERR WATCH inside MULTI is not allowed"));
     }
     for key in keys {
-        session.watch(data, key);
+        session.watch(keyspace, key);
     }
     Ok(Reply::OK)
 }
 
-fn unwatch(_: &Keyspace, session: &mut Session, _: &[Bytes]) -> Answered {
+fn unwatch(_: &Keyspace, session: &mut Session, _: &[Bytes]) -> CommandResult {
     session.unwatch();
     Ok(Reply::OK)
 }
 
-fn ping(_: &Keyspace, _: &mut Session, args: &[Bytes]) -> Answered {
+fn ping(_: &Keyspace, _: &mut Session, args: &[Bytes]) -> CommandResult {
     match args {
         [] => Ok(Reply::Status("PONG".into())),
         [text] => Ok(Reply::Bulk(text.clone())),
-        _ => Err(Refusal::arity("ping")),
+        _ => Err(CommandError::wrong_arity("ping")),
     }
 }
 
-fn echo(_: &Keyspace, _: &mut Session, args: &[Bytes]) -> Answered {
+fn echo(_: &Keyspace, _: &mut Session, args: &[Bytes]) -> CommandResult {
     Ok(Reply::Bulk(args[0].clone()))
 }
 
 /// There is one database, as with `--databases 1`.
-fn select(_: &Keyspace, _: &mut Session, args: &[Bytes]) -> Answered {
-    match integer(&args[0]).map(i32::try_from) {
+fn select(_: &Keyspace, _: &mut Session, args: &[Bytes]) -> CommandResult {
+    match parse_integer(&args[0]).map(i32::try_from) {
         Some(Ok(0)) => Ok(Reply::OK),
-        Some(Ok(_)) => Err(Refusal::new("ERR DB index is out of range")),
-        Some(Err(_)) => Err(Refusal::new("ERR value is out of range, value must between -2147483648 and 2147483647")),
-        None => Err(Refusal::NOT_AN_INTEGER),
+        Some(Ok(_)) => Err(CommandError::new("ERR DB index is out of range")),
+        Some(Err(_)) => {
+            Err(CommandError::new("ERR value is out of range, value must between -2147483648 and 2147483647"))
+        }
+        None => Err(CommandError::NOT_AN_INTEGER),
     }
 }
 
 /// No replicas: none acknowledges, and the answer does not wait for the timeout to say so.
-fn wait(_: &Keyspace, _: &mut Session, args: &[Bytes]) -> Answered {
-    integer(&args[0]).ok_or(Refusal::NOT_AN_INTEGER)?;
-    let timeout = integer(&args[1]).ok_or(Refusal::new("ERR timeout is not an integer or out of range"))?;
+fn wait(_: &Keyspace, _: &mut Session, args: &[Bytes]) -> CommandResult {
+    parse_integer(&args[0]).ok_or(CommandError::NOT_AN_INTEGER)?;
+    let timeout = parse_integer(&args[1]).ok_or(CommandError::new("ERR timeout is not an integer or out of range"))?;
     if timeout < 0 {
-        return Err(Refusal::new("ERR timeout is negative"));
+        return Err(CommandError::new("ERR timeout is negative"));
     }
     Ok(Reply::Integer(0))
 }
 
-fn quit(_: &Keyspace, session: &mut Session, _: &[Bytes]) -> Answered {
+fn quit(_: &Keyspace, session: &mut Session, _: &[Bytes]) -> CommandResult {
     session.closing = true;
     Ok(Reply::OK)
 }
 
-fn reset(_: &Keyspace, session: &mut Session, _: &[Bytes]) -> Answered {
+fn reset(_: &Keyspace, session: &mut Session, _: &[Bytes]) -> CommandResult {
     *session = Session::default();
     Ok(Reply::Status("RESET".into()))
 }
 
 /// RESP2 only, without the options: a client that asks for more is told so and falls back.
-fn hello(_: &Keyspace, _: &mut Session, args: &[Bytes]) -> Answered {
+fn hello(_: &Keyspace, _: &mut Session, args: &[Bytes]) -> CommandResult {
     match args {
         [] => {}
-        [version] => match integer(version) {
+        [version] => match parse_integer(version) {
             None => {
                 let text = "ERR Protocol version is not an integer or out of range";
-                return Err(Refusal::new(text));
+                return Err(CommandError::new(text));
             }
             Some(2) => {}
-            Some(_) => return Err(Refusal::new("NOPROTO unsupported protocol version")),
+            Some(_) => return Err(CommandError::new("NOPROTO unsupported protocol version")),
         },
-        _ => return Err(Refusal::SYNTAX),
+        _ => return Err(CommandError::SYNTAX),
     }
     let text = |text: &'static str| Reply::Bulk(Bytes::from_static(text.as_bytes()));
     Ok(Reply::Array(vec![
@@ -159,31 +166,35 @@ fn hello(_: &Keyspace, _: &mut Session, args: &[Bytes]) -> Answered {
 
 /// Redis looks a subcommand up before it queues. `SETINFO`, which client libraries send when they
 /// connect and whose refusal they ignore, came with 7.2.
-pub(super) fn check_subcommand(name: &str, args: &[Bytes]) -> Result<(), Refusal> {
+pub(super) fn check_subcommand(name: &str, args: &[Bytes]) -> Result<(), CommandError> {
     if name != "client" {
         return Ok(());
     }
-    let lower = String::from_utf8_lossy(&args[0]).to_ascii_lowercase();
-    let wanted = match lower.as_str() {
+    let subcommand = String::from_utf8_lossy(&args[0]).to_ascii_lowercase();
+    let expected_arg_count = match subcommand.as_str() {
         "setname" => 2,
         "getname" => 1,
         _ => {
-            let given = String::from_utf8_lossy(&args[0][..args[0].len().min(128)]);
-            let text = format!("ERR unknown subcommand '{given}'. Try CLIENT HELP.");
-            return Err(Refusal(text.replace(['\r', '\n'], " ").into()));
+            let raw_subcommand = String::from_utf8_lossy(&args[0][..args[0].len().min(128)]);
+            let text = format!("ERR unknown subcommand '{raw_subcommand}'. Try CLIENT HELP.");
+            return Err(CommandError(text.replace(['\r', '\n'], " ").into()));
         }
     };
-    if args.len() == wanted { Ok(()) } else { Err(Refusal::arity(&format!("client|{lower}"))) }
+    if args.len() == expected_arg_count {
+        Ok(())
+    } else {
+        Err(CommandError::wrong_arity(&format!("client|{subcommand}")))
+    }
 }
 
-fn client(_: &Keyspace, session: &mut Session, args: &[Bytes]) -> Answered {
+fn client(_: &Keyspace, session: &mut Session, args: &[Bytes]) -> CommandResult {
     let [_, name] = args else {
-        let named = !session.name.is_empty();
-        return Ok(Reply::bulk_or_null(named.then(|| session.name.clone())));
+        let has_name = !session.name.is_empty();
+        return Ok(Reply::bulk_or_null(has_name.then(|| session.name.clone())));
     };
     if !name.iter().all(u8::is_ascii_graphic) {
         let text = "ERR Client names cannot contain spaces, newlines or special characters.";
-        return Err(Refusal::new(text));
+        return Err(CommandError::new(text));
     }
     session.name = name.clone();
     Ok(Reply::OK)

@@ -14,14 +14,14 @@ use crate::node::monitor::InvariantMonitor;
 use crate::node::monitor::states::StateLog;
 
 /// The name of the append-only file.
-const LOG: &str = "appendonly.aof";
+const AOF_FILE_NAME: &str = "appendonly.aof";
 
 /// A Redis in this process, loaded from its append-only file.
 #[derive(Clone)]
 pub struct Embedded {
     engine: Rc<RefCell<Engine>>,
     disk: Disk,
-    states: StateLog,
+    state_log: StateLog,
 }
 
 impl Embedded {
@@ -31,20 +31,20 @@ impl Embedded {
     }
 
     /// The same, with a choice of what becomes of a transaction that a power loss tore.
-    pub fn load_with(disk: Disk, torn: TornTransaction) -> Result<Embedded, NodeError> {
-        let replayed = aof::replay_with(&disk.read(LOG)?, torn)?;
-        disk.truncate(LOG, replayed.kept_bytes)?;
-        Ok(Embedded { engine: Rc::new(RefCell::new(replayed.engine)), disk, states: StateLog::default() })
+    pub fn load_with(disk: Disk, torn_policy: TornTransaction) -> Result<Embedded, NodeError> {
+        let replayed = aof::replay_with(&disk.read(AOF_FILE_NAME)?, torn_policy)?;
+        disk.truncate(AOF_FILE_NAME, replayed.kept_bytes)?;
+        Ok(Embedded { engine: Rc::new(RefCell::new(replayed.engine)), disk, state_log: StateLog::default() })
     }
 
     /// The same Redis, which says on `board` under the name of `host` what its keys hold.
     #[must_use]
-    pub fn shown_on(self, monitor: &InvariantMonitor, host: &Arc<str>) -> Embedded {
-        let states = StateLog::new(host, monitor);
-        for (key, value) in self.engine.borrow().all() {
-            states.holds(&key, value);
+    pub fn with_monitor(self, monitor: &InvariantMonitor, host: &Arc<str>) -> Embedded {
+        let state_log = StateLog::new(host, monitor);
+        for (key, value) in self.engine.borrow().describe_all_keys() {
+            state_log.record_value(&key, value);
         }
-        Embedded { states, ..self }
+        Embedded { state_log, ..self }
     }
 
     /// Executes one command of a connection and appends the whole reply to `replies`. An `Err` says that its effects may be in memory
@@ -55,19 +55,19 @@ impl Embedded {
         command: &[Bytes],
         replies: &mut BytesMut,
     ) -> Result<(), NodeError> {
-        let answer = self.engine.borrow_mut().execute(session, command);
-        if !answer.log.is_empty() {
-            for (key, value) in self.engine.borrow().named_by(&answer.log) {
-                self.states.holds(&key, value);
+        let output = self.engine.borrow_mut().execute(session, command);
+        if !output.log.is_empty() {
+            for (key, value) in self.engine.borrow().describe_keys_in_log(&output.log) {
+                self.state_log.record_value(&key, value);
             }
-            self.disk.append(LOG, &answer.log)?;
+            self.disk.append(AOF_FILE_NAME, &output.log)?;
         }
-        answer.reply.encode(replies);
+        output.reply.encode(replies);
         Ok(())
     }
 
     /// Makes everything that was executed so far durable.
     pub(super) async fn sync(&self) -> Result<(), NodeError> {
-        Ok(self.disk.sync(LOG).await?)
+        Ok(self.disk.sync(AOF_FILE_NAME).await?)
     }
 }

@@ -7,35 +7,37 @@ pub(super) fn matches(pattern: &[u8], text: &[u8]) -> bool {
         [b'*', rest @ ..] => (0..=text.len()).any(|skip| matches(rest, &text[skip..])),
         [b'?', rest @ ..] => !text.is_empty() && matches(rest, &text[1..]),
         [b'[', rest @ ..] => text.split_first().is_some_and(|(&byte, text)| {
-            let (inside, rest) = class(rest, byte);
-            inside && matches(rest, text)
+            let (in_class, rest) = match_class(rest, byte);
+            in_class && matches(rest, text)
         }),
-        [b'\\', plain, rest @ ..] | [plain, rest @ ..] => text.first() == Some(plain) && matches(rest, &text[1..]),
+        [b'\\', literal, rest @ ..] | [literal, rest @ ..] => {
+            text.first() == Some(literal) && matches(rest, &text[1..])
+        }
     }
 }
 
 /// Whether `byte` is in the class that starts after its bracket, and what follows the class.
 /// An unclosed class ends with the pattern, as in Redis.
-fn class(pattern: &[u8], byte: u8) -> (bool, &[u8]) {
+fn match_class(pattern: &[u8], byte: u8) -> (bool, &[u8]) {
     let (negated, mut pattern) = match pattern {
         [b'^', rest @ ..] => (true, rest),
         _ => (false, pattern),
     };
-    let mut inside = false;
+    let mut in_class = false;
     loop {
         pattern = match pattern {
-            [] => return (inside != negated, pattern),
-            [b']', rest @ ..] => return (inside != negated, rest),
-            [b'\\', plain, rest @ ..] => {
-                inside |= *plain == byte;
+            [] => return (in_class != negated, pattern),
+            [b']', rest @ ..] => return (in_class != negated, rest),
+            [b'\\', literal, rest @ ..] => {
+                in_class |= *literal == byte;
                 rest
             }
             [from, b'-', to, rest @ ..] => {
-                inside |= (*from.min(to)..=*from.max(to)).contains(&byte);
+                in_class |= (*from.min(to)..=*from.max(to)).contains(&byte);
                 rest
             }
-            [plain, rest @ ..] => {
-                inside |= *plain == byte;
+            [literal, rest @ ..] => {
+                in_class |= *literal == byte;
                 rest
             }
         }

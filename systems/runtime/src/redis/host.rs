@@ -16,23 +16,23 @@ use crate::system::Fsync;
 
 /// What a process knows of its own end.
 #[derive(Default)]
-struct Life {
+struct Shutdown {
     /// Why nobody can know any more what is durable.
-    failed: RefCell<Option<NodeError>>,
-    ended: Notify,
+    error: RefCell<Option<NodeError>>,
+    signal: Notify,
 }
 
-impl Life {
+impl Shutdown {
     /// The process ends: as Redis does when its append-only file can't be written or synced. What it has in memory and not in
     /// the file must not be shown to anybody.
-    fn end(&self, error: NodeError) {
+    fn trigger(&self, error: NodeError) {
         tracing::error!("could not write the append-only file: {error}");
-        self.failed.borrow_mut().get_or_insert(error);
-        self.ended.notify_one();
+        self.error.borrow_mut().get_or_insert(error);
+        self.signal.notify_one();
     }
 
-    fn is_over(&self) -> bool {
-        self.failed.borrow().is_some()
+    fn is_triggered(&self) -> bool {
+        self.error.borrow().is_some()
     }
 }
 
@@ -40,14 +40,14 @@ impl Life {
 /// `Err`, which ends the process. (With [`Fsync::EverySecond`] a real one would only refuse writes until it can again.)
 pub async fn serve(net: Net, redis: Embedded, fsync: Fsync) -> Result<(), NodeError> {
     let listener = net.listen(REDIS_PORT).await?;
-    let life = Rc::new(Life::default());
+    let shutdown = Rc::new(Shutdown::default());
     if fsync == Fsync::EverySecond {
-        let (redis, life) = (redis.clone(), life.clone());
+        let (redis, shutdown) = (redis.clone(), shutdown.clone());
         spawn(async move {
             loop {
                 tokio::time::sleep(Duration::from_secs(1)).await;
                 if let Err(error) = redis.sync().await {
-                    return life.end(error);
+                    return shutdown.trigger(error);
                 }
             }
         });
@@ -55,12 +55,12 @@ pub async fn serve(net: Net, redis: Embedded, fsync: Fsync) -> Result<(), NodeEr
     loop {
         let stream = tokio::select! {
             biased;
-            () = life.ended.notified() => return Err(life.failed.take().expect("the error was stored before the host stopped")),
+            () = shutdown.signal.notified() => return Err(shutdown.error.take().expect("the error was stored before the host stopped")),
             stream = listener.accept() => stream?,
         };
-        let (redis, life) = (redis.clone(), life.clone());
+        let (redis, shutdown) = (redis.clone(), shutdown.clone());
         spawn(async move {
-            if let Err(error) = converse(stream, redis, fsync, &life).await {
+            if let Err(error) = serve_connection(stream, redis, fsync, &shutdown).await {
                 tracing::debug!("connection closed: {error}");
             }
         });
@@ -69,17 +69,17 @@ pub async fn serve(net: Net, redis: Embedded, fsync: Fsync) -> Result<(), NodeEr
 
 /// With [`Fsync::Always`] no reply leaves, reads included, before what it saw is durable: a reader must never learn of a
 /// write that a power loss then takes back.
-async fn converse(mut stream: Stream, redis: Embedded, fsync: Fsync, life: &Life) -> io::Result<()> {
+async fn serve_connection(mut stream: Stream, redis: Embedded, fsync: Fsync, shutdown: &Shutdown) -> io::Result<()> {
     let mut session = Session::default();
     let mut received = BytesMut::with_capacity(1024);
     loop {
         let mut replies = BytesMut::new();
         while let Some(command) = take_request(&mut received).map_err(io::Error::other)? {
-            if life.is_over() {
+            if shutdown.is_triggered() {
                 return Ok(());
             }
             if let Err(error) = redis.execute(&mut session, &command, &mut replies) {
-                life.end(error);
+                shutdown.trigger(error);
                 return Ok(());
             }
         }
@@ -88,9 +88,9 @@ async fn converse(mut stream: Stream, redis: Embedded, fsync: Fsync, life: &Life
             if fsync != Fsync::EverySecond
                 && let Err(error) = redis.sync().await
             {
-                life.end(error);
+                shutdown.trigger(error);
             }
-            if life.is_over() {
+            if shutdown.is_triggered() {
                 return Ok(());
             }
             stream.write_all(&replies).await?;

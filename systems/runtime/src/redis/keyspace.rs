@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use bytes::Bytes;
 
-use super::reply::Refusal;
+use super::reply::CommandError;
 
 pub(super) type Text = Bytes;
 pub(super) type List = VecDeque<Bytes>;
@@ -20,7 +20,7 @@ pub(super) enum Value {
 }
 
 impl Value {
-    pub(super) fn kind(&self) -> &'static str {
+    pub(super) fn type_name(&self) -> &'static str {
         match self {
             Value::Text(_) => "string",
             Value::List(_) => "list",
@@ -31,7 +31,7 @@ impl Value {
 }
 
 /// One kind of value, so that reading and editing under a type check is written once.
-pub(super) trait Kind: Default + Sized {
+pub(super) trait ValueType: Default + Sized {
     fn of(value: &Value) -> Option<&Self>;
     fn take(value: Value) -> Result<Self, Value>;
     fn wrap(self) -> Value;
@@ -41,7 +41,7 @@ pub(super) trait Kind: Default + Sized {
 
 macro_rules! kind {
     ($kind:ident, $vanishes:expr) => {
-        impl Kind for $kind {
+        impl ValueType for $kind {
             fn of(value: &Value) -> Option<&Self> {
                 if let Value::$kind(it) = value { Some(it) } else { None }
             }
@@ -70,7 +70,7 @@ pub(super) struct Keyspace {
     entries: BTreeMap<Bytes, Value>,
     /// Of every key that ever changed, deleted ones too: a delete must be seen by `WATCH`.
     versions: BTreeMap<Bytes, u64>,
-    changes: u64,
+    change_count: u64,
 }
 
 /// Equal data; how often it changed is history, and a replay of the log has another.
@@ -84,8 +84,8 @@ impl Eq for Keyspace {}
 
 impl Keyspace {
     /// How many changes there have been: grows with each, so that a write is distinguished from a read.
-    pub(super) fn changes(&self) -> u64 {
-        self.changes
+    pub(super) fn change_count(&self) -> u64 {
+        self.change_count
     }
 
     /// The change that last touched `key`, 0 if none did.
@@ -110,24 +110,24 @@ impl Keyspace {
     }
 
     /// The value of `key` if it is of this kind, `None` if there is none; a refusal for another kind.
-    pub(super) fn read<K: Kind>(&self, key: &Bytes) -> Result<Option<&K>, Refusal> {
+    pub(super) fn read<K: ValueType>(&self, key: &Bytes) -> Result<Option<&K>, CommandError> {
         let value = self.entries.get(key);
-        value.map(|value| K::of(value).ok_or(Refusal::WRONG_TYPE)).transpose()
+        value.map(|value| K::of(value).ok_or(CommandError::WRONG_TYPE)).transpose()
     }
 
     /// Edits the value of `key`, an empty one if there is none. `edit` returns its result and
     /// whether it changed anything; only then is the key touched.
-    pub(super) fn edit<K: Kind, R>(
+    pub(super) fn edit<K: ValueType, R>(
         &mut self,
         key: &Bytes,
-        edit: impl FnOnce(&mut K) -> Result<(R, bool), Refusal>,
-    ) -> Result<R, Refusal> {
+        edit: impl FnOnce(&mut K) -> Result<(R, bool), CommandError>,
+    ) -> Result<R, CommandError> {
         let mut value = match self.entries.remove(key).map(K::take) {
             None => K::default(),
             Some(Ok(value)) => value,
-            Some(Err(other)) => {
-                self.entries.insert(key.clone(), other);
-                return Err(Refusal::WRONG_TYPE);
+            Some(Err(wrong_type_value)) => {
+                self.entries.insert(key.clone(), wrong_type_value);
+                return Err(CommandError::WRONG_TYPE);
             }
         };
         let result = edit(&mut value);
@@ -136,7 +136,7 @@ impl Keyspace {
         }
         let (result, changed) = result?;
         if changed {
-            self.touch(key);
+            self.bump_version(key);
         }
         Ok(result)
     }
@@ -144,28 +144,28 @@ impl Keyspace {
     /// Sets `key`, whatever it held before.
     pub(super) fn put(&mut self, key: &Bytes, value: Value) {
         self.entries.insert(key.clone(), value);
-        self.touch(key);
+        self.bump_version(key);
     }
 
     /// Removes `key`; what it held.
     pub(super) fn remove(&mut self, key: &Bytes) -> Option<Value> {
-        let removed = self.entries.remove(key);
-        if removed.is_some() {
-            self.touch(key);
+        let removed_value = self.entries.remove(key);
+        if removed_value.is_some() {
+            self.bump_version(key);
         }
-        removed
+        removed_value
     }
 
     /// Removes every key. One change even when there was none: Redis logs that `FLUSHALL` too.
     pub(super) fn clear(&mut self) {
-        self.changes += 1;
+        self.change_count += 1;
         for key in std::mem::take(&mut self.entries).into_keys() {
-            self.touch(&key);
+            self.bump_version(&key);
         }
     }
 
-    fn touch(&mut self, key: &Bytes) {
-        self.changes += 1;
-        self.versions.insert(key.clone(), self.changes);
+    fn bump_version(&mut self, key: &Bytes) {
+        self.change_count += 1;
+        self.versions.insert(key.clone(), self.change_count);
     }
 }

@@ -9,13 +9,13 @@
 //! | `connection` | the commands about the connection: transactions, watching, greetings |
 //! | `session` | what one connection has queued and watches |
 //! | `engine` | executes one command of one session |
-//! | `shown` | what keys hold, in words |
+//! | `display` | what keys hold, in words |
 //! | `embedded` | all of it on a host, with its log on the host's disk |
 //! | [`aof`] | the append-only log: what to append, and how it is loaded again |
 //!
 //! Nothing in here reads a socket, a disk, a clock or a die. The host owns those: it reads bytes,
-//! takes requests out of them, executes each, appends [`Answer::log`] to its log file, syncs that
-//! file if its policy says so, and only then writes [`Answer::reply`].
+//! takes requests out of them, executes each, appends [`CommandOutput::log`] to its log file, syncs that
+//! file if its policy says so, and only then writes [`CommandOutput::reply`].
 //!
 //! Out of scope, and refused rather than guessed: expiry (`EX`, `PX`, `TTL`: it would need a clock),
 //! random members, scripts, blocking commands, publish/subscribe, RESP3. The order of the members
@@ -51,6 +51,7 @@ pub mod aof;
 mod commands;
 #[expect(clippy::unnecessary_wraps, reason = "all commands in the table share one signature")]
 mod connection;
+mod display;
 mod embedded;
 mod engine;
 mod glob;
@@ -59,10 +60,11 @@ mod keyspace;
 mod reply;
 mod request;
 mod session;
-mod shown;
 
+#[doc(hidden)]
+pub use crate::compat::in_redis::*;
 pub use embedded::Embedded;
-pub use engine::{Answer, Engine};
+pub use engine::{CommandOutput, Engine};
 pub use reply::Reply;
 pub use request::{ProtocolError, encode_request, take_request};
 pub use session::Session;

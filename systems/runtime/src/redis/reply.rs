@@ -27,11 +27,11 @@ impl Reply {
     pub(super) const OK: Reply = Reply::Status(Cow::Borrowed("OK"));
     pub(super) const QUEUED: Reply = Reply::Status(Cow::Borrowed("QUEUED"));
 
-    pub(super) fn count(count: usize) -> Reply {
+    pub(super) fn from_count(count: usize) -> Reply {
         Reply::Integer(i64::try_from(count).expect("no collection in memory has 2^63 members"))
     }
 
-    pub(super) fn flag(flag: bool) -> Reply {
+    pub(super) fn from_bool(flag: bool) -> Reply {
         Reply::Integer(i64::from(flag))
     }
 
@@ -39,7 +39,7 @@ impl Reply {
         value.map_or(Reply::Null, Reply::Bulk)
     }
 
-    pub(super) fn bulks(values: impl IntoIterator<Item = Bytes>) -> Reply {
+    pub(super) fn bulk_array(values: impl IntoIterator<Item = Bytes>) -> Reply {
         Reply::Array(values.into_iter().map(Reply::Bulk).collect())
     }
 
@@ -62,8 +62,8 @@ impl Reply {
     }
 }
 
-pub(super) fn put_line(out: &mut BytesMut, kind: u8, text: &str) {
-    out.put_u8(kind);
+pub(super) fn put_line(out: &mut BytesMut, type_byte: u8, text: &str) {
+    out.put_u8(type_byte);
     out.put_slice(text.as_bytes());
     out.put_slice(b"\r\n");
 }
@@ -76,40 +76,41 @@ pub(super) fn put_bulk(out: &mut BytesMut, bytes: &[u8]) {
 
 /// Why a command did nothing, in Redis's own words.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) struct Refusal(pub(super) Cow<'static, str>);
+pub(super) struct CommandError(pub(super) Cow<'static, str>);
 
-impl Refusal {
-    pub(super) const WRONG_TYPE: Refusal =
-        Refusal::new("WRONGTYPE Operation against a key holding the wrong kind of value");
-    pub(super) const NOT_AN_INTEGER: Refusal = Refusal::new("ERR value is not an integer or out of range");
-    pub(super) const HASH_NOT_AN_INTEGER: Refusal = Refusal::new("ERR hash value is not an integer");
-    pub(super) const NOT_POSITIVE: Refusal = Refusal::new("ERR value is out of range, must be positive");
-    pub(super) const OVERFLOW: Refusal = Refusal::new("ERR increment or decrement would overflow");
-    pub(super) const DECREMENT_OVERFLOW: Refusal = Refusal::new("ERR decrement would overflow");
-    pub(super) const SYNTAX: Refusal = Refusal::new("ERR syntax error");
-    pub(super) const NO_SUCH_KEY: Refusal = Refusal::new("ERR no such key");
-    pub(super) const NO_EXPIRY: Refusal = Refusal::new("ERR the embedded Redis has no clock and so no expiry");
+impl CommandError {
+    pub(super) const WRONG_TYPE: CommandError =
+        CommandError::new("WRONGTYPE Operation against a key holding the wrong kind of value");
+    pub(super) const NOT_AN_INTEGER: CommandError = CommandError::new("ERR value is not an integer or out of range");
+    pub(super) const HASH_NOT_AN_INTEGER: CommandError = CommandError::new("ERR hash value is not an integer");
+    pub(super) const NOT_POSITIVE: CommandError = CommandError::new("ERR value is out of range, must be positive");
+    pub(super) const OVERFLOW: CommandError = CommandError::new("ERR increment or decrement would overflow");
+    pub(super) const DECREMENT_OVERFLOW: CommandError = CommandError::new("ERR decrement would overflow");
+    pub(super) const SYNTAX: CommandError = CommandError::new("ERR syntax error");
+    pub(super) const NO_SUCH_KEY: CommandError = CommandError::new("ERR no such key");
+    pub(super) const NO_EXPIRY: CommandError =
+        CommandError::new("ERR the embedded Redis has no clock and so no expiry");
 
-    pub(super) const fn new(text: &'static str) -> Refusal {
-        Refusal(Cow::Borrowed(text))
+    pub(super) const fn new(text: &'static str) -> CommandError {
+        CommandError(Cow::Borrowed(text))
     }
 
-    pub(super) fn arity(name: &str) -> Refusal {
-        Refusal(format!("ERR wrong number of arguments for '{name}' command").into())
+    pub(super) fn wrong_arity(name: &str) -> CommandError {
+        CommandError(format!("ERR wrong number of arguments for '{name}' command").into())
     }
 }
 
-impl From<Refusal> for Reply {
-    fn from(refusal: Refusal) -> Reply {
-        Reply::Error(refusal.0)
+impl From<CommandError> for Reply {
+    fn from(error: CommandError) -> Reply {
+        Reply::Error(error.0)
     }
 }
 
 /// What a command ends with.
-pub(super) type Answered = Result<Reply, Refusal>;
+pub(super) type CommandResult = Result<Reply, CommandError>;
 
 /// Redis's strict integers: no plus sign, no leading zero, no space, no `-0`.
-pub(super) fn integer(bytes: &[u8]) -> Option<i64> {
+pub(super) fn parse_integer(bytes: &[u8]) -> Option<i64> {
     let text = std::str::from_utf8(bytes).ok()?;
     let value: i64 = text.parse().ok()?;
     (value.to_string() == text).then_some(value)
@@ -120,7 +121,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn integers_are_strict() {
+    fn rejects_non_canonical_integers() {
         for (text, value) in [
             ("0", Some(0)),
             ("-7", Some(-7)),
@@ -132,12 +133,12 @@ mod tests {
             (" 1", None),
             ("", None),
         ] {
-            assert_eq!(integer(text.as_bytes()), value, "{text:?}");
+            assert_eq!(parse_integer(text.as_bytes()), value, "{text:?}");
         }
     }
 
     #[test]
-    fn the_two_nulls_differ_on_the_wire() {
+    fn null_and_null_array_have_different_encodings() {
         let mut out = BytesMut::new();
         Reply::Array(vec![Reply::Null, Reply::NullArray]).encode(&mut out);
         assert_eq!(out, "*2\r\n$-1\r\n*-1\r\n");

@@ -32,7 +32,7 @@ impl std::error::Error for ProtocolError {}
 /// An empty request is passed over, as Redis does.
 pub fn take_request(received: &mut BytesMut) -> Result<Option<Vec<Bytes>>, ProtocolError> {
     loop {
-        let Some((request, length)) = first_request(received)? else {
+        let Some((request, length)) = parse_request(received)? else {
             return Ok(None);
         };
         received.advance(length);
@@ -45,11 +45,11 @@ pub fn take_request(received: &mut BytesMut) -> Result<Option<Vec<Bytes>>, Proto
 /// The first request in `bytes` and its length; `None` if it is incomplete.
 ///
 /// The arguments are copied: a value that is kept must not keep a whole receive buffer alive.
-pub(super) fn first_request(bytes: &[u8]) -> Result<Option<(Vec<Bytes>, usize)>, ProtocolError> {
-    if let Some(&first) = bytes.first()
-        && first != b'*'
+pub(super) fn parse_request(bytes: &[u8]) -> Result<Option<(Vec<Bytes>, usize)>, ProtocolError> {
+    if let Some(&first_byte) = bytes.first()
+        && first_byte != b'*'
     {
-        return Err(ProtocolError(format!("expected '*', got '{}'", first.escape_ascii())));
+        return Err(ProtocolError(format!("expected '*', got '{}'", first_byte.escape_ascii())));
     }
     let decoded = decode_range(bytes).map_err(|error| ProtocolError(error.to_string()))?;
     let Some((frame, length)) = decoded else {
@@ -61,7 +61,7 @@ pub(super) fn first_request(bytes: &[u8]) -> Result<Option<(Vec<Bytes>, usize)>,
     let request: Result<_, _> = arguments
         .into_iter()
         .map(|argument| match argument {
-            RangeFrame::BulkString((from, to)) => Ok(Bytes::copy_from_slice(&bytes[from..to])),
+            RangeFrame::BulkString((start, end)) => Ok(Bytes::copy_from_slice(&bytes[start..end])),
             _ => Err(ProtocolError("expected '$'".into())),
         })
         .collect();
@@ -80,19 +80,19 @@ pub fn encode_request(request: &[impl AsRef<[u8]>], out: &mut BytesMut) {
 mod tests {
     use super::*;
 
-    fn encoded(request: &[&str]) -> BytesMut {
+    fn encode_to_buffer(request: &[&str]) -> BytesMut {
         let mut out = BytesMut::new();
         encode_request(request, &mut out);
         out
     }
 
     #[test]
-    fn a_request_survives_any_split_of_its_bytes() {
-        let whole = encoded(&["SET", "a\r\nb", ""]);
-        for cut in 0..whole.len() {
-            let mut received = BytesMut::from(&whole[..cut]);
-            assert_eq!(take_request(&mut received), Ok(None), "cut at {cut}");
-            received.extend_from_slice(&whole[cut..]);
+    fn parses_a_request_split_at_any_offset() {
+        let request_bytes = encode_to_buffer(&["SET", "a\r\nb", ""]);
+        for split_offset in 0..request_bytes.len() {
+            let mut received = BytesMut::from(&request_bytes[..split_offset]);
+            assert_eq!(take_request(&mut received), Ok(None), "cut at {split_offset}");
+            received.extend_from_slice(&request_bytes[split_offset..]);
             let request = take_request(&mut received).expect("well-formed").expect("whole");
             assert_eq!(request, ["SET", "a\r\nb", ""]);
             assert!(received.is_empty());
@@ -100,17 +100,17 @@ mod tests {
     }
 
     #[test]
-    fn requests_come_one_by_one_and_empty_ones_are_passed_over() {
+    fn parses_pipelined_requests_and_skips_empty_requests() {
         let mut received = BytesMut::from("*0\r\n");
-        received.extend_from_slice(&encoded(&["PING"]));
-        received.extend_from_slice(&encoded(&["ECHO", "x"]));
+        received.extend_from_slice(&encode_to_buffer(&["PING"]));
+        received.extend_from_slice(&encode_to_buffer(&["ECHO", "x"]));
         assert_eq!(take_request(&mut received), Ok(Some(vec!["PING".into()])));
         assert_eq!(take_request(&mut received), Ok(Some(vec!["ECHO".into(), "x".into()])));
         assert_eq!(take_request(&mut received), Ok(None));
     }
 
     #[test]
-    fn what_is_no_request_is_an_error() {
+    fn rejects_malformed_requests() {
         for bytes in ["PING\r\n", "*1\r\n:1\r\n", "*1\r\n$-1\r\n", "*-1\r\n", "*x\r\n"] {
             let mut received = BytesMut::from(bytes);
             assert!(take_request(&mut received).is_err(), "{bytes:?}");

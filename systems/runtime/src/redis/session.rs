@@ -11,7 +11,7 @@ pub struct Session {
     pub(super) transaction: Option<Transaction>,
     pub(super) name: Bytes,
     pub(super) closing: bool,
-    watched: Vec<(Bytes, u64)>,
+    watched_versions: Vec<(Bytes, u64)>,
 }
 
 /// The commands since `MULTI`.
@@ -33,16 +33,16 @@ impl Session {
     }
 
     pub(super) fn watch(&mut self, keyspace: &Keyspace, key: &Bytes) {
-        self.watched.push((key.clone(), keyspace.version(key)));
+        self.watched_versions.push((key.clone(), keyspace.version(key)));
     }
 
     pub(super) fn unwatch(&mut self) {
-        self.watched.clear();
+        self.watched_versions.clear();
     }
 
     /// Whether a watched key was touched since, by whomever, this session included.
     pub(super) fn is_dirty(&self, keyspace: &Keyspace) -> bool {
-        self.watched.iter().any(|(key, version)| keyspace.version(key) != *version)
+        self.watched_versions.iter().any(|(key, version)| keyspace.version(key) != *version)
     }
 
     /// A refusal before queueing: the transaction, if there is one, can no longer be executed.

@@ -1,11 +1,11 @@
 //! What a system is, as data: its name, what it serves, what it stands on, what it promises and how a node of it starts.
 //! [`story`] says in words how it comes to fail.
 
-pub mod story;
+pub mod description;
 
 use crate::node::{Node, NodeFuture};
 use crate::redis::aof::TornTransaction;
-use crate::system::story::Story;
+use crate::system::description::SystemDescription;
 
 /// The consistency that a system promises, or gives.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -28,7 +28,7 @@ pub enum Level {
 
 impl Level {
     /// As a sentence says it: `linearizable`.
-    pub fn word(self) -> &'static str {
+    pub fn description(self) -> &'static str {
         match self {
             Level::Linearizable => "linearizable",
             Level::Sequential => "sequentially consistent",
@@ -61,27 +61,27 @@ pub const MINIMUM: &[&str] = &[
 
 /// [`MINIMUM`] for a system that does not live with one of them; of another name it panics while compiling.
 pub const fn minimum_without(family: &str) -> [&'static str; MINIMUM.len() - 1] {
-    let mut others = ["none"; MINIMUM.len() - 1];
-    let (mut at, mut kept) = (0, 0);
-    while at < MINIMUM.len() {
-        if !same(MINIMUM[at], family) {
-            others[kept] = MINIMUM[at];
-            kept += 1;
+    let mut remaining = ["none"; MINIMUM.len() - 1];
+    let (mut index, mut kept_count) = (0, 0);
+    while index < MINIMUM.len() {
+        if !str_eq(MINIMUM[index], family) {
+            remaining[kept_count] = MINIMUM[index];
+            kept_count += 1;
         }
-        at += 1;
+        index += 1;
     }
-    assert!(kept == others.len(), "the fault family is not in `MINIMUM`");
-    others
+    assert!(kept_count == remaining.len(), "the fault family is not in `MINIMUM`");
+    remaining
 }
 
 /// Whether two names are the same; `==` can't be asked while compiling.
-const fn same(a: &str, b: &str) -> bool {
+const fn str_eq(a: &str, b: &str) -> bool {
     let (a, b) = (a.as_bytes(), b.as_bytes());
-    let mut at = 0;
-    while at < a.len() && at < b.len() && a[at] == b[at] {
-        at += 1;
+    let mut index = 0;
+    while index < a.len() && index < b.len() && a[index] == b[index] {
+        index += 1;
     }
-    at == a.len() && at == b.len()
+    index == a.len() && index == b.len()
 }
 
 /// What a promise is made under.
@@ -136,7 +136,7 @@ pub enum Offer {
 
 impl Offer {
     /// As a sentence names it: `compare-and-set`.
-    pub fn word(self) -> &'static str {
+    pub fn description(self) -> &'static str {
         match self {
             Offer::Links => "links",
             Offer::Retarget => "re-targeting",
@@ -148,7 +148,7 @@ impl Offer {
             Offer::Transactions => "transactions",
             Offer::Locks => "locks",
             Offer::Pings => "pings",
-            Offer::Other(word) => word,
+            Offer::Other(name) => name,
             Offer::Job => "a singleton job",
             Offer::WordCounts => "word counts",
             Offer::Names => "global names",
@@ -159,7 +159,7 @@ impl Offer {
     }
 
     /// Everything that the link shortener's HTTP interface has.
-    pub const WHOLE_SHORTENER: &'static [Offer] = &[
+    pub const ALL_SHORTENER_FEATURES: &'static [Offer] = &[
         Offer::Links,
         Offer::Retarget,
         Offer::Claim,
@@ -184,7 +184,7 @@ pub enum Fsync {
 
 impl Fsync {
     /// What becomes of a transaction that a power loss tore.
-    pub fn torn(self) -> TornTransaction {
+    pub fn torn_transaction_policy(self) -> TornTransaction {
         if self == Fsync::AlwaysLeavingOpen { TornTransaction::LeftOpen } else { TornTransaction::CutOff }
     }
 }
@@ -231,7 +231,7 @@ pub struct System {
     /// What it promises, the strongest first.
     pub claims: &'static [Claim],
     /// How it works and how it fails, for its reports.
-    pub story: Story,
+    pub story: SystemDescription,
     /// Starts a node; called again after every crash.
     pub start: fn(Node) -> NodeFuture,
 }
@@ -248,7 +248,7 @@ impl System {
             redis: None,
             leads: false,
             claims: &[Claim { level: Level::Eventual, under: &["none"], weakened: false }],
-            story: Story::NONE,
+            story: SystemDescription::NONE,
             start,
         }
     }
@@ -265,10 +265,10 @@ mod tests {
     use super::{MINIMUM, minimum_without};
 
     #[test]
-    fn the_minimum_without_one_is_all_others_in_their_order() {
+    fn minimum_without_removes_one_family_and_keeps_the_order() {
         for family in MINIMUM {
-            let others: Vec<&str> = MINIMUM.iter().copied().filter(|other| other != family).collect();
-            assert_eq!(minimum_without(family).to_vec(), others);
+            let expected: Vec<&str> = MINIMUM.iter().copied().filter(|other| other != family).collect();
+            assert_eq!(minimum_without(family).to_vec(), expected);
         }
     }
 }

@@ -23,13 +23,13 @@ use rand_chacha::ChaCha8Rng;
 use serde::{Deserialize, Serialize};
 
 use super::{GROUPS, Presence, api};
-use crate::membership::DEADLINE;
+use crate::membership::HEARTBEAT_TIMEOUT;
 use crate::net::http;
 use crate::net::peers::{self, Peers};
 use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture, spawn};
 use crate::system::System;
-use crate::system::story::Story;
+use crate::system::description::SystemDescription;
 use overlay::Overlay;
 use records::{Digest, Record, Records};
 
@@ -39,7 +39,7 @@ pub const GROUPS_PARTIAL_MESH: System = System {
     about: "`groups` on a partial mesh: each node monitors a few neighbors, which relay updates",
     gives_up: "fast propagation: an update takes several hops, and detecting a failed node takes 700 ms",
     source: "Leitão, Pereira & Rodrigues 2007, HyParView; Partisan; van Renesse, Minsky & Hayden 1998",
-    story: Story {
+    story: SystemDescription {
         mechanism: "Each node connects to a few neighbors, which relay its membership updates. Neighbors also run \
                     anti-entropy ten times per second. Each node increments a heartbeat counter, and its members are \
                     listed as long as that counter keeps rising.",
@@ -50,11 +50,11 @@ pub const GROUPS_PARTIAL_MESH: System = System {
 };
 
 /// How often neighbours compare what they know.
-const INTERVAL: Duration = Duration::from_millis(100);
+const GOSSIP_INTERVAL: Duration = Duration::from_millis(100);
 
 /// What neighbours say to each other.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-enum Say {
+enum GossipRequest {
     /// Be my neighbour; urgently, if I have none.
     Neighbour { urgent: bool },
     /// This is what I know of everybody: what do you know that is newer?
@@ -65,7 +65,7 @@ enum Say {
 
 /// What they answer.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-enum Heard {
+enum GossipResponse {
     /// Whether the two are neighbours now.
     Neighbour(bool),
     /// Whether we are neighbours, what I know, and what of it you lack.
@@ -76,10 +76,10 @@ enum Heard {
 /// A node; clones are the same.
 #[derive(Clone, Debug)]
 struct Mesh {
-    me: Arc<str>,
+    node_id: Arc<str>,
     state: Arc<Mutex<State>>,
-    peers: Peers<Say, Heard>,
-    states: StateLog,
+    peers: Peers<GossipRequest, GossipResponse>,
+    state_log: StateLog,
 }
 
 #[derive(Debug)]
@@ -97,121 +97,121 @@ fn start(mut node: Node) -> NodeFuture {
             records: Records::new(&node.id, incarnation),
             rng: rand::SeedableRng::seed_from_u64(node.rng.random()),
         };
-        let states = StateLog::new(&node.id, &node.board);
+        let state_log = StateLog::new(&node.id, &node.board);
         let state = Arc::new(Mutex::new(state));
-        let mesh = Mesh { me: node.id.clone(), state, peers: Peers::of(&node), states };
-        spawn(mesh.clone().live(node.peers.clone()));
-        let answering = mesh.clone();
-        let answer = move |from: Arc<str>, say: Say| {
-            let heard = answering.heard(&from, say);
-            async move { heard }
+        let mesh = Mesh { node_id: node.id.clone(), state, peers: Peers::new(&node), state_log };
+        spawn(mesh.clone().run_gossip_loop(node.peers.clone()));
+        let handler_mesh = mesh.clone();
+        let handler = move |from: Arc<str>, request: GossipRequest| {
+            let response = handler_mesh.handle_request(&from, request);
+            async move { response }
         };
-        try_join(peers::serve(&node, answer), http::serve(&node.net, api::router(mesh))).await.map(|_| ())
+        try_join(peers::serve(&node, handler), http::serve(&node.net, api::router(mesh))).await.map(|_| ())
     })
 }
 
 impl Mesh {
-    /// Beats, compares with the neighbours, and looks for another one where some are missing. `everybody` are the names that the cluster
-    /// was started with.
-    async fn live(self, everybody: Vec<Arc<str>>) {
+    /// Beats, compares with the neighbours, and looks for another one where some are missing. `all_peers` are the names
+    /// that the cluster was started with.
+    async fn run_gossip_loop(self, all_peers: Vec<Arc<str>>) {
         loop {
-            let (neighbours, wanted) = {
+            let (neighbors, candidate) = {
                 let state = &mut *self.state();
-                state.records.beat(&self.me);
-                let silent = state.records.silent(&everybody);
-                let wanted = state.overlay.wanted(&everybody, &silent, &mut state.rng);
-                (state.overlay.neighbours(), wanted)
+                state.records.increment_heartbeat(&self.node_id);
+                let silent_peers = state.records.silent_peers(&all_peers);
+                let candidate = state.overlay.choose_candidate(&all_peers, &silent_peers, &mut state.rng);
+                (state.overlay.neighbors(), candidate)
             };
             // Nobody waits for one that does not answer: the next beat would be late.
-            for neighbour in neighbours {
-                spawn(self.clone().compare(neighbour));
+            for neighbor in neighbors {
+                spawn(self.clone().sync_with_neighbor(neighbor));
             }
-            if let Some((node, urgent)) = wanted {
-                spawn(self.clone().ask(node, urgent));
+            if let Some((node, urgent)) = candidate {
+                spawn(self.clone().request_neighbor(node, urgent));
             }
-            tokio::time::sleep(INTERVAL).await;
+            tokio::time::sleep(GOSSIP_INTERVAL).await;
         }
     }
 
-    async fn compare(self, neighbour: Arc<str>) {
+    async fn sync_with_neighbor(self, neighbor: Arc<str>) {
         let digest = self.state().records.digest();
-        let answer = self.peers.ask(&neighbour, Say::Compare(digest), DEADLINE).await;
-        let Ok(Heard::Compared(is_neighbour, digest, newer)) = answer else {
-            return self.drops(&neighbour, "it is not responding");
+        let response = self.peers.request(&neighbor, GossipRequest::Compare(digest), HEARTBEAT_TIMEOUT).await;
+        let Ok(GossipResponse::Compared(is_neighbor, digest, newer_records)) = response else {
+            return self.drop_neighbor(&neighbor, "it is not responding");
         };
         {
             let state = &mut *self.state();
-            state.records.rise(&digest);
-            for (node, record) in newer {
-                self.learns(state, &neighbour, &node, &record);
+            state.records.merge_heartbeats(&digest);
+            for (node, record) in newer_records {
+                self.merge_and_relay(state, &neighbor, &node, &record);
             }
         }
-        if !is_neighbour {
-            self.drops(&neighbour, "it has chosen other neighbors");
+        if !is_neighbor {
+            self.drop_neighbor(&neighbor, "it has chosen other neighbors");
         }
     }
 
-    async fn ask(self, node: Arc<str>, urgent: bool) {
-        let answer = self.peers.ask(&node, Say::Neighbour { urgent }, DEADLINE).await;
-        if matches!(answer, Ok(Heard::Neighbour(true))) {
+    async fn request_neighbor(self, node: Arc<str>, urgent: bool) {
+        let response = self.peers.request(&node, GossipRequest::Neighbour { urgent }, HEARTBEAT_TIMEOUT).await;
+        if matches!(response, Ok(GossipResponse::Neighbour(true))) {
             tracing::info!("adds {node} as a neighbor");
             let state = &mut *self.state();
             state.overlay.add(&node, state.records.len(), &mut state.rng);
         }
     }
 
-    fn drops(&self, neighbour: &Arc<str>, why: &str) {
-        tracing::info!("drops neighbor {neighbour} because {why}");
-        self.state().overlay.remove(neighbour);
+    fn drop_neighbor(&self, neighbor: &Arc<str>, reason: &str) {
+        tracing::info!("drops neighbor {neighbor} because {reason}");
+        self.state().overlay.remove(neighbor);
     }
 
-    fn heard(&self, from: &Arc<str>, say: Say) -> Heard {
+    fn handle_request(&self, from: &Arc<str>, request: GossipRequest) -> GossipResponse {
         let state = &mut *self.state();
-        match say {
-            Say::Neighbour { urgent } => {
+        match request {
+            GossipRequest::Neighbour { urgent } => {
                 let accepted = urgent || state.overlay.has_room(state.records.len());
                 if accepted {
                     state.overlay.add(from, state.records.len(), &mut state.rng);
                 }
-                Heard::Neighbour(accepted)
+                GossipResponse::Neighbour(accepted)
             }
-            Say::Compare(digest) => {
-                state.records.rise(&digest);
-                let newer = state.records.newer_than(&digest);
-                Heard::Compared(state.overlay.has(from), state.records.digest(), newer)
+            GossipRequest::Compare(digest) => {
+                state.records.merge_heartbeats(&digest);
+                let newer_records = state.records.newer_than(&digest);
+                GossipResponse::Compared(state.overlay.contains(from), state.records.digest(), newer_records)
             }
-            Say::News(node, record) => {
-                self.learns(state, from, &node, &record);
-                Heard::Noted
+            GossipRequest::News(node, record) => {
+                self.merge_and_relay(state, from, &node, &record);
+                GossipResponse::Noted
             }
         }
     }
 
     /// Learns what a node says of itself, and passes it on to those who may not know it, if it is news.
-    fn learns(&self, state: &mut State, from: &Arc<str>, node: &Arc<str>, record: &Record) {
-        if state.records.learn(node, record.clone()) {
-            let others = state.overlay.neighbours().into_iter().filter(|other| other != from && other != node);
-            self.tell(others.collect(), node, record);
+    fn merge_and_relay(&self, state: &mut State, from: &Arc<str>, node: &Arc<str>, record: &Record) {
+        if state.records.merge_record(node, record.clone()) {
+            let recipients = state.overlay.neighbors().into_iter().filter(|other| other != from && other != node);
+            self.broadcast_record(recipients.collect(), node, record);
         }
     }
 
-    fn tell(&self, neighbours: Vec<Arc<str>>, node: &Arc<str>, record: &Record) {
-        for neighbour in neighbours {
-            let (peers, say) = (self.peers.clone(), Say::News(node.clone(), record.clone()));
-            spawn(async move { peers.tell(&neighbour, say, DEADLINE).await });
+    fn broadcast_record(&self, neighbors: Vec<Arc<str>>, node: &Arc<str>, record: &Record) {
+        for neighbor in neighbors {
+            let (peers, request) = (self.peers.clone(), GossipRequest::News(node.clone(), record.clone()));
+            spawn(async move { peers.send_one_way(&neighbor, request, HEARTBEAT_TIMEOUT).await });
         }
     }
 
     /// Changes the node's own members, and tells the neighbours.
-    fn change<R>(&self, group: &str, change: impl FnOnce(&mut BTreeSet<String>) -> R) -> R {
-        let (changed, record, neighbours) = {
+    fn update_members<R>(&self, group: &str, change: impl FnOnce(&mut BTreeSet<String>) -> R) -> R {
+        let (result, record, neighbors) = {
             let state = &mut *self.state();
-            let (changed, record) = state.records.change(&self.me, group, change);
-            (changed, record, state.overlay.neighbours())
+            let (result, record) = state.records.update_members(&self.node_id, group, change);
+            (result, record, state.overlay.neighbors())
         };
-        self.states.holds(group, record.members(group).map(|members| format!("{members:?}")));
-        self.tell(neighbours, &self.me, &record);
-        changed
+        self.state_log.record_value(group, record.members(group).map(|members| format!("{members:?}")));
+        self.broadcast_record(neighbors, &self.node_id, &record);
+        result
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
@@ -221,14 +221,14 @@ impl Mesh {
 
 impl Presence for Mesh {
     fn join(&self, group: &str, member: String) {
-        self.change(group, |members| members.insert(member));
+        self.update_members(group, |members| members.insert(member));
     }
 
     fn leave(&self, group: &str, member: &str) -> bool {
-        self.change(group, |members| members.remove(member))
+        self.update_members(group, |members| members.remove(member))
     }
 
     fn members(&self, group: &str) -> BTreeSet<String> {
-        self.state().records.members(&self.me, group)
+        self.state().records.members(&self.node_id, group)
     }
 }

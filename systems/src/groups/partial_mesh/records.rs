@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
 /// A node whose count has not risen for so long is not shown. Its beats pass a few neighbours on their way.
-const SILENT: Duration = Duration::from_millis(700);
+const HEARTBEAT_TIMEOUT: Duration = Duration::from_millis(700);
 
 /// What a node says of itself.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -30,21 +30,24 @@ pub(super) type Digest = BTreeMap<Arc<str>, ((u64, u64), u64)>;
 
 /// All records.
 #[derive(Debug)]
-pub(super) struct Records(BTreeMap<Arc<str>, Known>);
+pub(super) struct Records(BTreeMap<Arc<str>, NodeEntry>);
 
 #[derive(Debug)]
-struct Known {
+struct NodeEntry {
     record: Record,
-    beats: u64,
+    heartbeat_count: u64,
     /// When that last rose.
-    risen: Instant,
+    last_updated: Instant,
 }
 
 impl Records {
     /// Those of a node that has just started, and knows itself alone.
-    pub(super) fn new(me: &Arc<str>, incarnation: u64) -> Records {
+    pub(super) fn new(local_id: &Arc<str>, incarnation: u64) -> Records {
         let record = Record { version: (incarnation, 0), ..Record::default() };
-        Records(BTreeMap::from([(me.clone(), Known { record, beats: 0, risen: Instant::now() })]))
+        Records(BTreeMap::from([(
+            local_id.clone(),
+            NodeEntry { record, heartbeat_count: 0, last_updated: Instant::now() },
+        )]))
     }
 
     /// How many nodes are known.
@@ -53,75 +56,75 @@ impl Records {
     }
 
     /// The node itself lives.
-    pub(super) fn beat(&mut self, me: &Arc<str>) {
-        let own = self.0.get_mut(me).expect("a node knows itself");
-        (own.beats, own.risen) = (own.beats + 1, Instant::now());
+    pub(super) fn increment_heartbeat(&mut self, local_id: &Arc<str>) {
+        let local_entry = self.0.get_mut(local_id).expect("a node knows itself");
+        (local_entry.heartbeat_count, local_entry.last_updated) = (local_entry.heartbeat_count + 1, Instant::now());
     }
 
     /// Changes the node's own members of a group.
-    pub(super) fn change<R>(
+    pub(super) fn update_members<R>(
         &mut self,
-        me: &Arc<str>,
+        local_id: &Arc<str>,
         group: &str,
         change: impl FnOnce(&mut BTreeSet<String>) -> R,
     ) -> (R, Record) {
-        let own = &mut self.0.get_mut(me).expect("a node knows itself").record;
-        own.version.1 += 1;
-        let changed = change(own.members.entry(group.to_owned()).or_default());
-        (changed, own.clone())
+        let local_record = &mut self.0.get_mut(local_id).expect("a node knows itself").record;
+        local_record.version.1 += 1;
+        let result = change(local_record.members.entry(group.to_owned()).or_default());
+        (result, local_record.clone())
     }
 
     pub(super) fn digest(&self) -> Digest {
-        self.0.iter().map(|(node, known)| (node.clone(), (known.record.version, known.beats))).collect()
+        self.0.iter().map(|(node, entry)| (node.clone(), (entry.record.version, entry.heartbeat_count))).collect()
     }
 
     /// What is known here and not to whoever has this digest.
-    pub(super) fn newer_than(&self, theirs: &Digest) -> Vec<(Arc<str>, Record)> {
-        let is_newer = |node: &Arc<str>, known: &Known| {
-            theirs.get(node).is_none_or(|(version, _)| *version < known.record.version)
+    pub(super) fn newer_than(&self, peer_digest: &Digest) -> Vec<(Arc<str>, Record)> {
+        let is_newer = |node: &Arc<str>, entry: &NodeEntry| {
+            peer_digest.get(node).is_none_or(|(version, _)| *version < entry.record.version)
         };
-        let newer = self.0.iter().filter(|(node, known)| is_newer(node, known));
-        newer.map(|(node, known)| (node.clone(), known.record.clone())).collect()
+        let newer_entries = self.0.iter().filter(|(node, entry)| is_newer(node, entry));
+        newer_entries.map(|(node, entry)| (node.clone(), entry.record.clone())).collect()
     }
 
     /// Takes a record; whether it was news.
-    pub(super) fn learn(&mut self, node: &Arc<str>, record: Record) -> bool {
-        let known = self.0.get(node);
-        if known.is_some_and(|known| known.record.version >= record.version) {
+    pub(super) fn merge_record(&mut self, node: &Arc<str>, record: Record) -> bool {
+        let entry = self.0.get(node);
+        if entry.is_some_and(|entry| entry.record.version >= record.version) {
             return false;
         }
         // Another incarnation begins to count anew.
-        let same = known.filter(|known| known.record.version.0 == record.version.0);
-        let beats = same.map_or(0, |known| known.beats);
-        self.0.insert(node.clone(), Known { record, beats, risen: Instant::now() });
+        let same_incarnation = entry.filter(|entry| entry.record.version.0 == record.version.0);
+        let heartbeat_count = same_incarnation.map_or(0, |entry| entry.heartbeat_count);
+        self.0.insert(node.clone(), NodeEntry { record, heartbeat_count, last_updated: Instant::now() });
         true
     }
 
     /// Takes note of the beats that somebody heard of.
-    pub(super) fn rise(&mut self, theirs: &Digest) {
-        for (node, ((incarnation, _), beats)) in theirs {
-            let same = self.0.get_mut(node).filter(|known| known.record.version.0 == *incarnation);
-            if let Some(known) = same.filter(|known| known.beats < *beats) {
-                (known.beats, known.risen) = (*beats, Instant::now());
+    pub(super) fn merge_heartbeats(&mut self, peer_digest: &Digest) {
+        for (node, ((incarnation, _), heartbeat_count)) in peer_digest {
+            let same_incarnation = self.0.get_mut(node).filter(|entry| entry.record.version.0 == *incarnation);
+            if let Some(entry) = same_incarnation.filter(|entry| entry.heartbeat_count < *heartbeat_count) {
+                (entry.heartbeat_count, entry.last_updated) = (*heartbeat_count, Instant::now());
             }
         }
     }
 
-    /// Those of `everybody` that are not heard of.
-    pub(super) fn silent(&self, everybody: &[Arc<str>]) -> Vec<Arc<str>> {
-        everybody.iter().filter(|node| !self.0.get(*node).is_some_and(Known::lives)).cloned().collect()
+    /// Those of `all_peers` that are not heard of.
+    pub(super) fn silent_peers(&self, all_peers: &[Arc<str>]) -> Vec<Arc<str>> {
+        all_peers.iter().filter(|node| !self.0.get(*node).is_some_and(NodeEntry::is_alive)).cloned().collect()
     }
 
     /// The members of a group on all nodes that live.
-    pub(super) fn members(&self, me: &Arc<str>, group: &str) -> BTreeSet<String> {
-        let shown = self.0.iter().filter(|(node, known)| *node == me || known.lives());
-        shown.filter_map(|(_, known)| known.record.members(group)).flatten().cloned().collect()
+    pub(super) fn members(&self, local_id: &Arc<str>, group: &str) -> BTreeSet<String> {
+        let live_entries = self.0.iter().filter(|(node, entry)| *node == local_id || entry.is_alive());
+        live_entries.filter_map(|(_, entry)| entry.record.members(group)).flatten().cloned().collect()
     }
 }
 
-impl Known {
-    fn lives(&self) -> bool {
-        self.risen.elapsed() <= SILENT
+impl NodeEntry {
+    fn is_alive(&self) -> bool {
+        self.last_updated.elapsed() <= HEARTBEAT_TIMEOUT
     }
 }
 
@@ -129,36 +132,36 @@ impl Known {
 mod tests {
     use super::*;
 
-    fn joined(me: &Arc<str>, incarnation: u64, member: &str) -> Records {
-        let mut records = Records::new(me, incarnation);
-        records.change(me, "g", |members| members.insert(member.to_owned()));
-        records.beat(me);
+    fn records_with_member(local_id: &Arc<str>, incarnation: u64, member: &str) -> Records {
+        let mut records = Records::new(local_id, incarnation);
+        records.update_members(local_id, "g", |members| members.insert(member.to_owned()));
+        records.increment_heartbeat(local_id);
         records
     }
 
-    fn compare(mine: &mut Records, theirs: &Records) {
-        for (node, record) in theirs.newer_than(&mine.digest()) {
-            mine.learn(&node, record);
+    fn sync_from(local: &mut Records, remote: &Records) {
+        for (node, record) in remote.newer_than(&local.digest()) {
+            local.merge_record(&node, record);
         }
-        mine.rise(&theirs.digest());
+        local.merge_heartbeats(&remote.digest());
     }
 
     #[tokio::test(start_paused = true)]
-    async fn members_are_shown_while_their_node_beats_and_those_of_an_earlier_incarnation_never_again() {
+    async fn lists_members_only_for_the_latest_incarnation_of_a_live_node() {
         let [a, b]: [Arc<str>; 2] = ["a", "b"].map(Arc::from);
-        let (mut mine, mut theirs) = (Records::new(&a, 1), joined(&b, 1, "m1"));
-        let shown = |records: &Records| records.members(&a, "g").into_iter().collect::<Vec<String>>();
-        compare(&mut mine, &theirs);
-        assert_eq!(shown(&mine), ["m1"]);
-        tokio::time::advance(SILENT * 2).await;
-        compare(&mut mine, &theirs);
-        assert_eq!(shown(&mine), [""; 0], "the heartbeat counter has not increased");
-        theirs.beat(&b);
-        compare(&mut mine, &theirs);
-        assert_eq!(shown(&mine), ["m1"]);
-        let old = theirs;
-        compare(&mut mine, &joined(&b, 2, "m2"));
-        compare(&mut mine, &old);
-        assert_eq!(shown(&mine), ["m2"]);
+        let (mut local, mut remote) = (Records::new(&a, 1), records_with_member(&b, 1, "m1"));
+        let listed_members = |records: &Records| records.members(&a, "g").into_iter().collect::<Vec<String>>();
+        sync_from(&mut local, &remote);
+        assert_eq!(listed_members(&local), ["m1"]);
+        tokio::time::advance(HEARTBEAT_TIMEOUT * 2).await;
+        sync_from(&mut local, &remote);
+        assert_eq!(listed_members(&local), [""; 0], "the heartbeat counter has not increased");
+        remote.increment_heartbeat(&b);
+        sync_from(&mut local, &remote);
+        assert_eq!(listed_members(&local), ["m1"]);
+        let old_incarnation = remote;
+        sync_from(&mut local, &records_with_member(&b, 2, "m2"));
+        sync_from(&mut local, &old_incarnation);
+        assert_eq!(listed_members(&local), ["m2"]);
     }
 }

@@ -20,17 +20,17 @@ use crate::hash_ring::Ring;
 use crate::net::call::CallError;
 use crate::node::journal::Journal;
 use crate::node::spawn;
-use crate::shortener::commands::{Execute, unexpected};
+use crate::shortener::commands::{Execute, unexpected_outcome};
 use crate::shortener::machine::{Command, Outcome, Proposal};
-use crate::shortener::session::Numbers;
-use crate::shortener::transaction::{View, Write, codes, written};
-use crate::shortener::{Committed, MicroOperation, Unavailable};
+use crate::shortener::session::SequenceNumbers;
+use crate::shortener::transaction::{TransactionView, Write, accessed_codes, written_codes};
+use crate::shortener::{MicroOperation, TransactionResult, Unavailable};
 
 /// How long a phase waits for its replies: all three are over before a client gives up.
-const PHASE: Duration = Duration::from_millis(300);
+const PHASE_TIMEOUT: Duration = Duration::from_millis(300);
 
 /// How long a command that is all on one shard is waited for.
-const ONE_SHARD: Duration = Duration::from_millis(600);
+const SINGLE_SHARD_TIMEOUT: Duration = Duration::from_millis(600);
 
 /// The coordinator of one node; clones are the same.
 #[derive(Clone)]
@@ -40,20 +40,20 @@ pub(super) struct Coordinator {
     incarnation: u64,
     journal: Journal<Record>,
     rules: Rules,
-    numbers: Numbers,
+    sequence_numbers: SequenceNumbers,
     state: Arc<Mutex<State>>,
 }
 
 #[derive(Debug, Default)]
 struct State {
-    last: u64,
+    last_txn_number: u64,
     /// Transactions that are not decided.
-    open: BTreeSet<Txn>,
+    undecided: BTreeSet<Txn>,
     committed: BTreeSet<Txn>,
 }
 
 /// Why a transaction was aborted: an answer for the client.
-type Aborted = Result<Committed, Unavailable>;
+type TxnResult = Result<TransactionResult, Unavailable>;
 
 impl Coordinator {
     /// A coordinator in a new incarnation that remembers what it decided to commit.
@@ -66,13 +66,21 @@ impl Coordinator {
         rules: Rules,
     ) -> Coordinator {
         let state = Arc::new(Mutex::new(State { committed, ..State::default() }));
-        Coordinator { mesh, ring: Arc::new(ring), incarnation, journal, rules, numbers: Numbers::default(), state }
+        Coordinator {
+            mesh,
+            ring: Arc::new(ring),
+            incarnation,
+            journal,
+            rules,
+            sequence_numbers: SequenceNumbers::default(),
+            state,
+        }
     }
 
     /// What it has decided.
     pub(super) fn decision(&self, txn: &Txn) -> Decision {
         let state = self.state();
-        match (state.open.contains(txn), state.committed.contains(txn)) {
+        match (state.undecided.contains(txn), state.committed.contains(txn)) {
             (true, _) => Decision::Open,
             (_, true) => Decision::Commit,
             _ => Decision::NoRecord,
@@ -80,11 +88,11 @@ impl Coordinator {
     }
 
     /// Has a shard execute a command.
-    async fn run(&self, owner: &Arc<str>, command: Command) -> Result<Outcome, Unavailable> {
-        let (awaited, settled) = self.numbers.next();
-        let session = (self.mesh.me.clone(), self.incarnation);
-        let proposal = Proposal { session, number: awaited.number, settled, command };
-        match self.mesh.ask(owner, Request::Run(proposal), ONE_SHARD).await {
+    async fn run_on_shard(&self, owner: &Arc<str>, command: Command) -> Result<Outcome, Unavailable> {
+        let (pending, settled) = self.sequence_numbers.next();
+        let session = (self.mesh.node_id.clone(), self.incarnation);
+        let proposal = Proposal { session, number: pending.number, settled, command };
+        match self.mesh.call(owner, Request::Run(proposal), SINGLE_SHARD_TIMEOUT).await {
             Ok(Reply::Outcome(outcome)) => Ok(outcome),
             Ok(Reply::Busy) => Err(Unavailable::NoEffect("a transaction holds the link".into())),
             Err(CallError::NotSent(reason)) => {
@@ -95,99 +103,103 @@ impl Coordinator {
         }
     }
 
-    async fn transact(&self, steps: Vec<MicroOperation>) -> Aborted {
-        let mut shares: BTreeMap<Arc<str>, Vec<(String, Mode)>> = BTreeMap::new();
-        let written = written(&steps);
-        for code in codes(&steps) {
-            let mode = if written.contains(code) { Mode::Exclusive } else { Mode::Shared };
-            shares.entry(self.ring.owner(code).clone()).or_default().push((code.to_owned(), mode));
+    async fn transact(&self, steps: Vec<MicroOperation>) -> TxnResult {
+        let mut locks_by_shard: BTreeMap<Arc<str>, Vec<(String, Mode)>> = BTreeMap::new();
+        let written_codes = written_codes(&steps);
+        for code in accessed_codes(&steps) {
+            let mode = if written_codes.contains(code) { Mode::Exclusive } else { Mode::Shared };
+            locks_by_shard.entry(self.ring.owner(code).clone()).or_default().push((code.to_owned(), mode));
         }
-        let Some((owner, _)) = shares.first_key_value().filter(|_| shares.len() == 1) else {
-            return self.over_shards(steps, shares).await;
+        let Some((owner, _)) = locks_by_shard.first_key_value().filter(|_| locks_by_shard.len() == 1) else {
+            return self.transact_across_shards(steps, locks_by_shard).await;
         };
-        match self.run(owner, Command::Transact(steps)).await? {
+        match self.run_on_shard(owner, Command::Transact(steps)).await? {
             Outcome::Transaction(committed) => Ok(committed),
-            other => Err(unexpected(&other)),
+            other => Err(unexpected_outcome(&other)),
         }
     }
 
     /// Runs to its end whatever becomes of the client: a coordinator that stopped halfway would leave everybody in doubt.
-    async fn over_shards(
+    async fn transact_across_shards(
         &self,
         steps: Vec<MicroOperation>,
-        shares: BTreeMap<Arc<str>, Vec<(String, Mode)>>,
-    ) -> Aborted {
-        let (sender, answer) = oneshot::channel();
+        locks_by_shard: BTreeMap<Arc<str>, Vec<(String, Mode)>>,
+    ) -> TxnResult {
+        let (sender, receiver) = oneshot::channel();
         let this = self.clone();
         spawn(async move {
             let txn = this.begin();
-            let ended = this.phases(&txn, steps, &shares).await;
-            if this.state().open.remove(&txn) {
-                this.mesh.published.decides(&txn, false);
-                this.tell(shares.keys(), &txn, false);
+            let result = this.run_phases(&txn, steps, &locks_by_shard).await;
+            if this.state().undecided.remove(&txn) {
+                this.mesh.reporter.report_decision(&txn, false);
+                this.broadcast_decision(locks_by_shard.keys(), &txn, false);
             }
             // The client may have gone.
-            let _gone = sender.send(ended);
+            let _send_result = sender.send(result);
         });
-        answer.await.unwrap_or_else(|_| Err(Unavailable::MayTakeEffect("the coordinator ended".into())))
+        receiver.await.unwrap_or_else(|_| Err(Unavailable::MayTakeEffect("the coordinator ended".into())))
     }
 
     fn begin(&self) -> Txn {
         let mut state = self.state();
-        state.last += 1;
-        let txn = Txn { coordinator: self.mesh.me.clone(), life: self.incarnation, number: state.last };
-        state.open.insert(txn.clone());
+        state.last_txn_number += 1;
+        let txn = Txn { coordinator: self.mesh.node_id.clone(), life: self.incarnation, number: state.last_txn_number };
+        state.undecided.insert(txn.clone());
         txn
     }
 
-    async fn phases(
+    async fn run_phases(
         &self,
         txn: &Txn,
         steps: Vec<MicroOperation>,
-        shares: &BTreeMap<Arc<str>, Vec<(String, Mode)>>,
-    ) -> Aborted {
-        let view = match self.read(txn, shares).await {
+        locks_by_shard: &BTreeMap<Arc<str>, Vec<(String, Mode)>>,
+    ) -> TxnResult {
+        let view = match self.read(txn, locks_by_shard).await {
             Ok(view) => view,
             Err(aborted) => return aborted,
         };
         let (results, writes) = match view.run(steps) {
-            Ok(done) => done,
-            Err(reason) => return Ok(Committed::Aborted(reason)),
+            Ok(output) => output,
+            Err(reason) => return Ok(TransactionResult::Aborted(reason)),
         };
-        let mut parts: BTreeMap<Arc<str>, Vec<Write>> = BTreeMap::new();
+        let mut writes_by_shard: BTreeMap<Arc<str>, Vec<Write>> = BTreeMap::new();
         for write in writes {
-            parts.entry(self.ring.owner(write.code()).clone()).or_default().push(write);
+            writes_by_shard.entry(self.ring.owner(write.code()).clone()).or_default().push(write);
         }
-        if let Err(aborted) = self.prepare(txn, shares.keys(), &parts).await {
+        if let Err(aborted) = self.prepare(txn, locks_by_shard.keys(), &writes_by_shard).await {
             return aborted;
         }
-        if !parts.is_empty() {
-            if self.rules.pre_commit && !self.pre_commit(txn, parts.keys()).await {
-                return Ok(Committed::Aborted("a participant had aborted alone".into()));
+        if !writes_by_shard.is_empty() {
+            if self.rules.pre_commit && !self.pre_commit(txn, writes_by_shard.keys()).await {
+                return Ok(TransactionResult::Aborted("a participant had aborted alone".into()));
             }
-            self.decide(txn).await;
-            self.mesh.published.decides(txn, true);
-            self.tell(parts.keys(), txn, true);
+            self.record_commit(txn).await;
+            self.mesh.reporter.report_decision(txn, true);
+            self.broadcast_decision(writes_by_shard.keys(), txn, true);
         }
-        Ok(Committed::Yes(results))
+        Ok(TransactionResult::Yes(results))
     }
 
     /// Locks and reads all links.
-    async fn read(&self, txn: &Txn, shares: &BTreeMap<Arc<str>, Vec<(String, Mode)>>) -> Result<View, Aborted> {
-        let asked = shares.iter().map(|(owner, wanted)| {
-            let request = Request::Read(txn.clone(), wanted.clone());
-            async move { (wanted, self.mesh.ask(owner, request, PHASE).await) }
+    async fn read(
+        &self,
+        txn: &Txn,
+        locks_by_shard: &BTreeMap<Arc<str>, Vec<(String, Mode)>>,
+    ) -> Result<TransactionView, TxnResult> {
+        let requests = locks_by_shard.iter().map(|(owner, requested_locks)| {
+            let request = Request::Read(txn.clone(), requested_locks.clone());
+            async move { (requested_locks, self.mesh.call(owner, request, PHASE_TIMEOUT).await) }
         });
-        let mut view = View::default();
-        for (wanted, reply) in join_all(asked).await {
+        let mut view = TransactionView::default();
+        for (requested_locks, reply) in join_all(requests).await {
             match reply {
-                Ok(Reply::Read(seen)) => {
-                    for ((code, _), (target, history)) in wanted.iter().zip(seen) {
-                        view.saw(code, target, history);
+                Ok(Reply::Read(link_states)) => {
+                    for ((code, _), (target, history)) in requested_locks.iter().zip(link_states) {
+                        view.record_read(code, target, history);
                     }
                 }
                 Ok(Reply::Busy) => {
-                    return Err(Ok(Committed::Aborted("another transaction holds one of the links".into())));
+                    return Err(Ok(TransactionResult::Aborted("another transaction holds one of the links".into())));
                 }
                 Ok(_) => return Err(Err(Unavailable::NoEffect("a shard failed".into()))),
                 Err(error) => return Err(Err(Unavailable::NoEffect(error.to_string()))),
@@ -201,18 +213,18 @@ impl Coordinator {
         &self,
         txn: &Txn,
         owners: impl Iterator<Item = &Arc<str>>,
-        parts: &BTreeMap<Arc<str>, Vec<Write>>,
-    ) -> Result<(), Aborted> {
-        let everyone: Vec<Arc<str>> = parts.keys().cloned().collect();
-        let asked = owners.map(|owner| {
-            let writes = parts.get(owner).cloned().unwrap_or_default();
-            self.mesh.ask(owner, Request::Prepare(txn.clone(), writes, everyone.clone()), PHASE)
+        writes_by_shard: &BTreeMap<Arc<str>, Vec<Write>>,
+    ) -> Result<(), TxnResult> {
+        let writers: Vec<Arc<str>> = writes_by_shard.keys().cloned().collect();
+        let requests = owners.map(|owner| {
+            let writes = writes_by_shard.get(owner).cloned().unwrap_or_default();
+            self.mesh.call(owner, Request::Prepare(txn.clone(), writes, writers.clone()), PHASE_TIMEOUT)
         });
-        for reply in join_all(asked).await {
+        for reply in join_all(requests).await {
             match reply {
                 Ok(Reply::Vote(Vote::Yes | Vote::ReadOnly)) => {}
                 Ok(Reply::Vote(Vote::No)) => {
-                    return Err(Ok(Committed::Aborted("a participant lost its locks".into())));
+                    return Err(Ok(TransactionResult::Aborted("a participant lost its locks".into())));
                 }
                 Ok(_) => return Err(Err(Unavailable::NoEffect("a participant failed".into()))),
                 Err(error) => return Err(Err(Unavailable::NoEffect(format!("a vote is missing: {error}")))),
@@ -224,27 +236,27 @@ impl Coordinator {
     /// Tells everybody that all voted yes. Who does not answer in time has crashed, and will ask when it is back; false if
     /// somebody has aborted alone, which only happens when that was not so.
     async fn pre_commit(&self, txn: &Txn, writers: impl Iterator<Item = &Arc<str>>) -> bool {
-        let asked = writers.map(|owner| self.mesh.ask(owner, Request::PreCommit(txn.clone()), PHASE));
-        join_all(asked).await.iter().all(|reply| !matches!(reply, Ok(Reply::Vote(Vote::No))))
+        let requests = writers.map(|owner| self.mesh.call(owner, Request::PreCommit(txn.clone()), PHASE_TIMEOUT));
+        join_all(requests).await.iter().all(|reply| !matches!(reply, Ok(Reply::Vote(Vote::No))))
     }
 
     /// Decides to commit: from when that is durable, nothing else can happen.
-    async fn decide(&self, txn: &Txn) {
+    async fn record_commit(&self, txn: &Txn) {
         // Deliberate bug in `two-phase-commit-forgetful`.
-        if self.rules.keep(Rule::LogDecision) {
-            self.mesh.fail_stop.checked(self.journal.write(&Record::Committed(txn.clone())).await).await;
+        if self.rules.enforces(Rule::LogDecision) {
+            self.mesh.fail_stop.unwrap_or_halt(self.journal.write(&Record::Committed(txn.clone())).await).await;
         }
         let mut state = self.state();
-        state.open.remove(txn);
+        state.undecided.remove(txn);
         state.committed.insert(txn.clone());
     }
 
     /// Tells the decision, once: who does not hear it will ask.
-    fn tell<'o>(&self, owners: impl Iterator<Item = &'o Arc<str>>, txn: &Txn, commit: bool) {
+    fn broadcast_decision<'o>(&self, owners: impl Iterator<Item = &'o Arc<str>>, txn: &Txn, commit: bool) {
         for owner in owners {
             let (mesh, owner, request) = (self.mesh.clone(), owner.clone(), Request::End(txn.clone(), commit));
             spawn(async move {
-                let _unheard = mesh.ask(&owner, request, PHASE).await;
+                let _reply = mesh.call(&owner, request, PHASE_TIMEOUT).await;
             });
         }
     }
@@ -255,7 +267,7 @@ impl Coordinator {
 }
 
 /// The name that says which shard executes a command.
-fn key(command: &Command) -> &str {
+fn shard_key(command: &Command) -> &str {
     match command {
         Command::Create { code, .. }
         | Command::Retarget { code, .. }
@@ -265,7 +277,7 @@ fn key(command: &Command) -> &str {
         | Command::Delete { code } => code,
         Command::Claim { alias, .. } => alias,
         Command::Lock { name } | Command::Unlock { name, .. } => name,
-        Command::Transact(steps) => codes(steps).first().copied().unwrap_or_default(),
+        Command::Transact(steps) => accessed_codes(steps).first().copied().unwrap_or_default(),
     }
 }
 
@@ -274,14 +286,14 @@ impl Execute for Coordinator {
         match command {
             Command::Transact(steps) => self.transact(steps).await.map(Outcome::Transaction),
             command => {
-                let owner = self.ring.owner(key(&command)).clone();
-                self.run(&owner, command).await
+                let owner = self.ring.owner(shard_key(&command)).clone();
+                self.run_on_shard(&owner, command).await
             }
         }
     }
 
     async fn redirects(&self, code: &str) -> Result<u64, Unavailable> {
-        match self.mesh.ask(self.ring.owner(code), Request::Redirects(code.into()), ONE_SHARD).await {
+        match self.mesh.call(self.ring.owner(code), Request::Redirects(code.into()), SINGLE_SHARD_TIMEOUT).await {
             Ok(Reply::Outcome(Outcome::Redirects(redirects))) => Ok(redirects),
             Ok(_) => Err(Unavailable::NoEffect("the shard failed".into())),
             Err(error) => Err(Unavailable::NoEffect(error.to_string())),

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::message::Txn;
-use crate::shortener::machine::{Machine, Proposal};
+use crate::shortener::machine::{Proposal, StateMachine};
 use crate::shortener::transaction::Write;
 
 /// A record of the journal. One file for both roles, so that one sync makes all of it durable.
@@ -18,7 +18,7 @@ pub(super) enum Record {
     /// A command was executed.
     Ran(Proposal),
     /// The participant has voted yes.
-    Prepared(Txn, Promise),
+    Prepared(Txn, PreparedWrites),
     /// The participant knows that all have voted yes.
     PreCommitted(Txn),
     /// The participant has carried out the decision.
@@ -29,7 +29,7 @@ pub(super) enum Record {
 
 /// What a participant has promised to do.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) struct Promise {
+pub(super) struct PreparedWrites {
     pub(super) writes: Vec<Write>,
     /// Everybody who has to do a part.
     pub(super) participants: Vec<Arc<str>>,
@@ -37,32 +37,32 @@ pub(super) struct Promise {
 
 /// What all records together say.
 #[derive(Debug, Default)]
-pub(super) struct Remembered {
+pub(super) struct RecoveredState {
     pub(super) incarnations: u64,
-    pub(super) machine: Machine,
+    pub(super) machine: StateMachine,
     /// In doubt, and whether a pre-commit has come.
-    pub(super) prepared: BTreeMap<Txn, (Promise, bool)>,
+    pub(super) prepared: BTreeMap<Txn, (PreparedWrites, bool)>,
     pub(super) ended: BTreeMap<Txn, bool>,
     pub(super) committed: BTreeSet<Txn>,
 }
 
-impl Extend<Record> for Remembered {
+impl Extend<Record> for RecoveredState {
     fn extend<I: IntoIterator<Item = Record>>(&mut self, records: I) {
         for record in records {
             match record {
                 Record::Incarnation(incarnations) => self.incarnations = incarnations,
                 Record::Ran(proposal) => _ = self.machine.apply(&proposal),
-                Record::Prepared(txn, promise) => _ = self.prepared.insert(txn, (promise, false)),
+                Record::Prepared(txn, prepared_writes) => _ = self.prepared.insert(txn, (prepared_writes, false)),
                 Record::PreCommitted(txn) => {
                     if let Some((_, pre_committed)) = self.prepared.get_mut(&txn) {
                         *pre_committed = true;
                     }
                 }
                 Record::Ended(txn, commit) => {
-                    if let Some((promise, _)) = self.prepared.remove(&txn)
+                    if let Some((prepared_writes, _)) = self.prepared.remove(&txn)
                         && commit
                     {
-                        self.machine.write(&promise.writes);
+                        self.machine.write(&prepared_writes.writes);
                     }
                     self.ended.insert(txn, commit);
                 }
@@ -81,17 +81,17 @@ mod tests {
     }
 
     #[test]
-    fn a_promise_is_kept_until_its_end_and_carried_out_only_by_a_commit() {
+    fn prepared_writes_persist_until_decided_and_apply_only_on_commit() {
         let write = |url: &str| Write::Target("a".into(), url.into());
         let prepared = |number, url| {
-            Record::Prepared(txn(number), Promise { writes: vec![write(url)], participants: vec!["n1".into()] })
+            Record::Prepared(txn(number), PreparedWrites { writes: vec![write(url)], participants: vec!["n1".into()] })
         };
-        let mut remembered = Remembered::default();
-        remembered.extend([prepared(1, "https://1"), prepared(2, "https://2"), prepared(3, "https://3")]);
-        remembered.extend([Record::Ended(txn(1), true), Record::Ended(txn(2), false), Record::PreCommitted(txn(3))]);
-        assert_eq!(remembered.machine.target("a").as_deref(), Some("https://1"));
-        assert_eq!(remembered.prepared.keys().collect::<Vec<_>>(), [&txn(3)]);
-        assert!(remembered.prepared[&txn(3)].1, "the pre-commit state must survive a restart");
-        assert_eq!(remembered.ended, BTreeMap::from([(txn(1), true), (txn(2), false)]));
+        let mut recovered = RecoveredState::default();
+        recovered.extend([prepared(1, "https://1"), prepared(2, "https://2"), prepared(3, "https://3")]);
+        recovered.extend([Record::Ended(txn(1), true), Record::Ended(txn(2), false), Record::PreCommitted(txn(3))]);
+        assert_eq!(recovered.machine.target("a").as_deref(), Some("https://1"));
+        assert_eq!(recovered.prepared.keys().collect::<Vec<_>>(), [&txn(3)]);
+        assert!(recovered.prepared[&txn(3)].1, "the pre-commit state must survive a restart");
+        assert_eq!(recovered.ended, BTreeMap::from([(txn(1), true), (txn(2), false)]));
     }
 }

@@ -18,15 +18,15 @@ pub(super) enum Mode {
 pub(super) struct Locks(BTreeMap<String, BTreeMap<Txn, Mode>>);
 
 impl Locks {
-    /// Whether nobody but `asker` holds `code` in a way that stands against `mode`.
-    pub(super) fn grants(&self, code: &str, mode: Mode, asker: Option<&Txn>) -> bool {
-        let stands = |(holder, held): (&Txn, &Mode)| {
-            asker != Some(holder) && (mode == Mode::Exclusive || *held == Mode::Exclusive)
+    /// Whether nobody but `requester` holds `code` in a way that stands against `mode`.
+    pub(super) fn can_acquire(&self, code: &str, mode: Mode, requester: Option<&Txn>) -> bool {
+        let conflicts = |(holder, held_mode): (&Txn, &Mode)| {
+            requester != Some(holder) && (mode == Mode::Exclusive || *held_mode == Mode::Exclusive)
         };
-        self.0.get(code).is_none_or(|holders| !holders.iter().any(stands))
+        self.0.get(code).is_none_or(|holders| !holders.iter().any(conflicts))
     }
 
-    pub(super) fn take(&mut self, code: &str, mode: Mode, txn: &Txn) {
+    pub(super) fn acquire(&mut self, code: &str, mode: Mode, txn: &Txn) {
         self.0.entry(code.to_owned()).or_default().insert(txn.clone(), mode);
     }
 
@@ -39,9 +39,9 @@ impl Locks {
         self.release_if(txn, |mode| mode == Mode::Shared);
     }
 
-    fn release_if(&mut self, txn: &Txn, which: impl Fn(Mode) -> bool) {
+    fn release_if(&mut self, txn: &Txn, should_release: impl Fn(Mode) -> bool) {
         self.0.retain(|_, holders| {
-            if holders.get(txn).is_some_and(|mode| which(*mode)) {
+            if holders.get(txn).is_some_and(|mode| should_release(*mode)) {
                 holders.remove(txn);
             }
             !holders.is_empty()
@@ -58,27 +58,27 @@ mod tests {
     }
 
     #[test]
-    fn readers_share_a_link_and_a_writer_has_it_alone() {
+    fn read_locks_are_shared_and_write_locks_are_exclusive() {
         let mut locks = Locks::default();
-        assert!(locks.grants("a", Mode::Exclusive, None));
-        locks.take("a", Mode::Shared, &txn(1));
-        assert!(locks.grants("a", Mode::Shared, None) && !locks.grants("a", Mode::Exclusive, None));
+        assert!(locks.can_acquire("a", Mode::Exclusive, None));
+        locks.acquire("a", Mode::Shared, &txn(1));
+        assert!(locks.can_acquire("a", Mode::Shared, None) && !locks.can_acquire("a", Mode::Exclusive, None));
         locks.release(&txn(1));
-        locks.take("a", Mode::Exclusive, &txn(2));
-        assert!(!locks.grants("a", Mode::Shared, None) && locks.grants("b", Mode::Exclusive, None));
-        assert!(!locks.grants("a", Mode::Shared, Some(&txn(1))));
+        locks.acquire("a", Mode::Exclusive, &txn(2));
+        assert!(!locks.can_acquire("a", Mode::Shared, None) && locks.can_acquire("b", Mode::Exclusive, None));
+        assert!(!locks.can_acquire("a", Mode::Shared, Some(&txn(1))));
         assert!(
-            locks.grants("a", Mode::Exclusive, Some(&txn(2))),
+            locks.can_acquire("a", Mode::Exclusive, Some(&txn(2))),
             "a transaction must not conflict with its own locks"
         );
     }
 
     #[test]
-    fn a_transaction_can_give_back_what_it_only_read() {
+    fn release_shared_keeps_exclusive_locks() {
         let mut locks = Locks::default();
-        locks.take("a", Mode::Shared, &txn(1));
-        locks.take("b", Mode::Exclusive, &txn(1));
+        locks.acquire("a", Mode::Shared, &txn(1));
+        locks.acquire("b", Mode::Exclusive, &txn(1));
         locks.release_shared(&txn(1));
-        assert!(locks.grants("a", Mode::Exclusive, None) && !locks.grants("b", Mode::Shared, None));
+        assert!(locks.can_acquire("a", Mode::Exclusive, None) && !locks.can_acquire("b", Mode::Shared, None));
     }
 }

@@ -55,7 +55,7 @@ pub(super) enum Reply {
     Vote(Vote),
     /// Noted, durably.
     Done,
-    Stands(Stands),
+    Stands(TxnStatus),
 }
 
 /// A participant's vote.
@@ -71,7 +71,7 @@ pub(super) enum Vote {
 
 /// What a node knows of a transaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Stands {
+pub(super) struct TxnStatus {
     /// As its coordinator.
     pub(super) coordinator: Decision,
     /// As one of its participants.

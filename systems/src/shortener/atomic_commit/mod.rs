@@ -41,12 +41,12 @@ use crate::net::peers::{self, Peers};
 use crate::node::fail_stop::FailStop;
 use crate::node::journal::Journal;
 use crate::node::{Node, NodeFuture, spawn};
-use crate::system::story::{Failure, Story, TORN};
+use crate::system::description::{Failure, SystemDescription, TORN_TRANSACTION_ANOMALIES};
 use crate::system::{Claim, Level, MINIMUM, Offer, System};
 use coordinator::Coordinator;
-use durable::{Promise, Record, Remembered};
+use durable::{PreparedWrites, Record, RecoveredState};
 use message::{Reply, Request};
-use published::Published;
+use published::MonitorReporter;
 use recovery::Recovery;
 use shard::Shard;
 
@@ -56,11 +56,11 @@ enum Rule {
     /// A decision to commit is durable before anybody is told.
     LogDecision,
     /// A vote is durable before it is given.
-    LogPromise,
+    LogVote,
     /// What is to be written stays locked until the decision.
     HoldLocks,
     /// What a power loss tore is cut off before anything is appended.
-    CutTornEnd,
+    TruncateTornTail,
     /// Who has voted yes decides nothing alone.
     AwaitDecision,
 }
@@ -70,15 +70,15 @@ enum Rule {
 struct Rules {
     /// Whether there is a phase between the votes and the decision.
     pre_commit: bool,
-    left_out: Option<Rule>,
+    disabled_rule: Option<Rule>,
 }
 
-const TWO_PHASES: Rules = Rules { pre_commit: false, left_out: None };
-const THREE_PHASES: Rules = Rules { pre_commit: true, left_out: None };
+const TWO_PHASES: Rules = Rules { pre_commit: false, disabled_rule: None };
+const THREE_PHASES: Rules = Rules { pre_commit: true, disabled_rule: None };
 
 impl Rules {
-    fn keep(self, rule: Rule) -> bool {
-        self.left_out != Some(rule)
+    fn enforces(self, rule: Rule) -> bool {
+        self.disabled_rule != Some(rule)
     }
 }
 
@@ -89,11 +89,11 @@ pub const TWO_PHASE_COMMIT: System = System {
     gives_up: "availability: shards are not replicated, and in-doubt transactions hold their locks until the \
                coordinator recovers",
     source: "Gray 1978, \"Notes on Data Base Operating Systems\"; Bernstein, Hadzilacos & Goodman 1987, chapter 7",
-    offers: Offer::WHOLE_SHORTENER,
+    offers: Offer::ALL_SHORTENER_FEATURES,
     redis: None,
     leads: false,
     claims: &[Claim { level: Level::Serializable, under: MINIMUM, weakened: false }],
-    story: Story {
+    story: SystemDescription {
         mechanism: "Each link is stored on one shard. A transaction locks and reads its links, and then the \
                     coordinator asks each participating shard to vote. A participant writes its yes vote to disk and \
                     keeps its locks. If all votes are yes, the coordinator writes the commit decision to disk and \
@@ -105,7 +105,7 @@ pub const TWO_PHASE_COMMIT: System = System {
 };
 
 /// What a bounded delay allows: nodes stop and come back, and no message is late.
-const CRASHES: &[&str] = &["none", "crash", "power-loss", "skew"];
+const BOUNDED_DELAY_NEMESES: &[&str] = &["none", "crash", "power-loss", "skew"];
 
 /// The system that never blocks: right while a node that does not answer has crashed, and weakened where it is only cut off.
 pub const THREE_PHASE_COMMIT: System = System {
@@ -114,16 +114,16 @@ pub const THREE_PHASE_COMMIT: System = System {
     gives_up: "atomicity when messages are delayed or lost: the two sides of a partition can reach different decisions",
     source: "Skeen 1981, \"Nonblocking Commit Protocols\"",
     claims: &[
-        Claim { level: Level::Serializable, under: CRASHES, weakened: false },
+        Claim { level: Level::Serializable, under: BOUNDED_DELAY_NEMESES, weakened: false },
         Claim { level: Level::Serializable, under: MINIMUM, weakened: true },
     ],
-    story: Story {
+    story: SystemDescription {
         mechanism: "Three-phase commit adds a pre-commit message between the votes and the decision, which announces \
                     that all votes were yes. If the coordinator stops responding, the participants that can reach \
                     each other finish the transaction. They commit if any of them received the pre-commit, and abort \
                     otherwise.",
         failures: &[Failure {
-            anomalies: TORN,
+            anomalies: TORN_TRANSACTION_ANOMALIES,
             steps: &[
                 "[if partition] All participants vote yes. The pre-commit message to one participant is delayed, or a \
                  partition blocks it. [else] All participants vote yes. The pre-commit message to one participant is \
@@ -146,78 +146,79 @@ pub const THREE_PHASE_COMMIT: System = System {
 /// A node's way to every shard, its own among them; clones are the same.
 #[derive(Clone)]
 struct Mesh {
-    me: Arc<str>,
+    node_id: Arc<str>,
     peers: Peers<Request, Reply>,
     shard: Shard,
     fail_stop: FailStop,
-    published: Published,
+    reporter: MonitorReporter,
 }
 
 impl Mesh {
     /// Asks a node, without the network if it is this one.
-    async fn ask(&self, name: &Arc<str>, request: Request, deadline: Duration) -> Result<Reply, CallError> {
-        if *name == self.me {
-            return Ok(self.answer(request).await);
+    async fn call(&self, name: &Arc<str>, request: Request, timeout: Duration) -> Result<Reply, CallError> {
+        if *name == self.node_id {
+            return Ok(self.handle_request(request).await);
         }
-        let reply = self.peers.ask(name, request.clone(), deadline).await?;
-        self.published.heard(name, &request, &reply);
+        let reply = self.peers.request(name, request.clone(), timeout).await?;
+        self.reporter.report_reply(name, &request, &reply);
         Ok(reply)
     }
 
     /// Has the shard answer.
-    async fn answer(&self, request: Request) -> Reply {
-        let answered = match request {
+    async fn handle_request(&self, request: Request) -> Reply {
+        let result = match request {
             Request::Run(proposal) => self.shard.run(proposal).await,
             Request::Redirects(code) => self.shard.redirects(&code).await,
-            Request::Read(txn, wanted) => self.shard.read(txn, wanted).await,
+            Request::Read(txn, requested_locks) => self.shard.read(txn, requested_locks).await,
             Request::Prepare(txn, writes, participants) => {
-                self.shard.prepare(txn, Promise { writes, participants }).await
+                self.shard.prepare(txn, PreparedWrites { writes, participants }).await
             }
             Request::PreCommit(txn) => self.shard.pre_commit(&txn).await,
             Request::End(txn, commit) => self.shard.end(&txn, commit).await,
             Request::Stand(_) => Ok(Reply::Busy),
         };
-        self.fail_stop.checked(answered).await
+        self.fail_stop.unwrap_or_halt(result).await
     }
 }
 
 fn start(node: Node, rules: Rules) -> NodeFuture {
     Box::pin(async move {
         // Deliberate bug in `two-phase-commit-torn-log`.
-        let open = if rules.keep(Rule::CutTornEnd) { Journal::<Record>::open } else { Journal::open_torn };
+        let open =
+            if rules.enforces(Rule::TruncateTornTail) { Journal::<Record>::open } else { Journal::open_without_repair };
         let (journal, records) = open(&node.disk, "commit")?;
-        let mut remembered = Remembered::default();
-        remembered.extend(records);
-        let incarnation = remembered.incarnations + 1;
+        let mut recovered = RecoveredState::default();
+        recovered.extend(records);
+        let incarnation = recovered.incarnations + 1;
         journal.write(&Record::Incarnation(incarnation)).await?;
         node.board.begin_incarnation(&node.id, "commit", incarnation);
 
         let fail_stop = FailStop::new();
-        let published = Published { me: node.id.clone(), monitor: node.board.clone() };
-        published.recovers(&remembered);
-        let shard = Shard::recover(&mut remembered, journal.clone(), rules, published.clone());
+        let reporter = MonitorReporter { node_id: node.id.clone(), monitor: node.board.clone() };
+        reporter.report_recovery(&recovered);
+        let shard = Shard::recover(&mut recovered, journal.clone(), rules, reporter.clone());
         let mesh = Mesh {
-            me: node.id.clone(),
-            peers: Peers::of(&node),
+            node_id: node.id.clone(),
+            peers: Peers::new(&node),
             shard: shard.clone(),
             fail_stop: fail_stop.clone(),
-            published,
+            reporter,
         };
-        let ring = Ring::of(&node.everyone());
-        let coordinator = Coordinator::new(mesh.clone(), ring, incarnation, remembered.committed, journal, rules);
+        let ring = Ring::new(&node.all_nodes());
+        let coordinator = Coordinator::new(mesh.clone(), ring, incarnation, recovered.committed, journal, rules);
         let recovery = Recovery { mesh: mesh.clone(), shard, coordinator: coordinator.clone(), rules };
-        spawn(recovery.clone().watch());
-        let answer = move |_, request| {
+        spawn(recovery.clone().run());
+        let handler = move |_, request| {
             let (mesh, recovery) = (mesh.clone(), recovery.clone());
             async move {
                 match request {
-                    Request::Stand(txn) => Reply::Stands(recovery.stands(&txn)),
-                    request => mesh.answer(request).await,
+                    Request::Stand(txn) => Reply::Stands(recovery.local_status(&txn)),
+                    request => mesh.handle_request(request).await,
                 }
             }
         };
-        let serving = peers::serve(&node, answer);
-        let answering = http::serve(&node.net, api::router(coordinator));
-        fail_stop.guard(async { try_join(serving, answering).await.map(|_| ()) }).await
+        let peer_server = peers::serve(&node, handler);
+        let http_server = http::serve(&node.net, api::router(coordinator));
+        fail_stop.guard(async { try_join(peer_server, http_server).await.map(|_| ()) }).await
     })
 }

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::durable::Remembered;
+use super::durable::RecoveredState;
 use super::message::{Reply, Request, Txn, Vote};
 use crate::node::monitor::InvariantMonitor;
 use crate::node::monitor::states::StateLog;
@@ -17,52 +17,63 @@ const COMMANDS: &str = "commands of session";
 
 /// A node's page on the monitor; clones are the same.
 #[derive(Clone)]
-pub(super) struct Published {
-    pub(super) me: Arc<str>,
+pub(super) struct MonitorReporter {
+    pub(super) node_id: Arc<str>,
     pub(super) monitor: InvariantMonitor,
 }
 
-impl Published {
+impl MonitorReporter {
     /// Where this node says what its links hold.
-    pub(super) fn states(&self) -> StateLog {
-        StateLog::new(&self.me, &self.monitor)
+    pub(super) fn state_log(&self) -> StateLog {
+        StateLog::new(&self.node_id, &self.monitor)
     }
 
     /// What this node's disk kept of what others count on.
-    pub(super) fn recovers(&self, remembered: &Remembered) {
-        let names = |txns: Vec<&Txn>| txns.into_iter().map(|txn| (txn.to_string(), (1, 0))).collect::<BTreeMap<_, _>>();
-        let voted = names(remembered.prepared.keys().chain(remembered.ended.keys()).collect());
-        let committed = names(remembered.committed.iter().collect());
-        let sessions: BTreeMap<String, (u64, u64)> = remembered.machine.latest_commands().collect();
-        for (what, known) in [(VOTE, voted), (DECISION, committed), (COMMANDS, sessions)] {
-            self.monitor.recover(&self.me, what, |which| known.get(which).copied());
+    pub(super) fn report_recovery(&self, recovered: &RecoveredState) {
+        let index_by_name =
+            |txns: Vec<&Txn>| txns.into_iter().map(|txn| (txn.to_string(), (1, 0))).collect::<BTreeMap<_, _>>();
+        let voted = index_by_name(recovered.prepared.keys().chain(recovered.ended.keys()).collect());
+        let committed = index_by_name(recovered.committed.iter().collect());
+        let sessions: BTreeMap<String, (u64, u64)> = recovered.machine.latest_commands().collect();
+        for (label, recovered_versions) in [(VOTE, voted), (DECISION, committed), (COMMANDS, sessions)] {
+            self.monitor.check_recovered(&self.node_id, label, |name| recovered_versions.get(name).copied());
         }
     }
 
-    /// `other` answered this node.
-    pub(super) fn heard(&self, other: &Arc<str>, request: &Request, reply: &Reply) {
+    /// `peer` answered this node.
+    pub(super) fn report_reply(&self, peer: &Arc<str>, request: &Request, reply: &Reply) {
         match (request, reply) {
             (Request::Prepare(txn, ..), Reply::Vote(Vote::Yes)) => {
-                self.monitor.rely(other, VOTE, &txn.to_string(), (1, 0));
+                self.monitor.record_acknowledged(peer, VOTE, &txn.to_string(), (1, 0));
             }
             (Request::Run(proposal), Reply::Outcome(_)) => {
                 let (node, incarnation) = &proposal.session;
-                self.monitor.rely(other, COMMANDS, &format!("{node}/{incarnation}"), (proposal.number, 0));
+                self.monitor.record_acknowledged(
+                    peer,
+                    COMMANDS,
+                    &format!("{node}/{incarnation}"),
+                    (proposal.number, 0),
+                );
             }
             _ => {}
         }
     }
 
     /// This node tells others what it decided as the coordinator.
-    pub(super) fn decides(&self, txn: &Txn, commit: bool) {
+    pub(super) fn report_decision(&self, txn: &Txn, commit: bool) {
         if commit {
-            self.monitor.rely(&self.me, DECISION, &txn.to_string(), (1, 0));
+            self.monitor.record_acknowledged(&self.node_id, DECISION, &txn.to_string(), (1, 0));
         }
-        self.ends(txn, commit);
+        self.report_outcome(txn, commit);
     }
 
     /// This node has done its part, or dropped it.
-    pub(super) fn ends(&self, txn: &Txn, commit: bool) {
-        self.monitor.agree(&self.me, TRANSACTION, txn.to_string(), if commit { "commit" } else { "abort" });
+    pub(super) fn report_outcome(&self, txn: &Txn, commit: bool) {
+        self.monitor.check_agreement(
+            &self.node_id,
+            TRANSACTION,
+            txn.to_string(),
+            if commit { "commit" } else { "abort" },
+        );
     }
 }

@@ -11,20 +11,20 @@ use std::time::Duration;
 use futures::future::join_all;
 
 use super::coordinator::Coordinator;
-use super::durable::Promise;
-use super::message::{Decision, Reply, Request, Stage, Stands, Txn};
+use super::durable::PreparedWrites;
+use super::message::{Decision, Reply, Request, Stage, Txn, TxnStatus};
 use super::shard::{Prepared, Shard};
 use super::{Mesh, Rule, Rules};
 use crate::node::spawn;
 
 /// How long a participant waits for the next message: longer than two phases and a message take.
-const SILENCE: Duration = Duration::from_millis(700);
+const IN_DOUBT_TIMEOUT: Duration = Duration::from_millis(700);
 
 /// How often it looks.
-const LOOK: Duration = Duration::from_millis(50);
+const SCAN_INTERVAL: Duration = Duration::from_millis(50);
 
 /// How long others have to say where they stand.
-const DEADLINE: Duration = Duration::from_millis(300);
+const REQUEST_TIMEOUT: Duration = Duration::from_millis(300);
 
 /// The recovery of one node; clones are the same.
 #[derive(Clone)]
@@ -36,14 +36,14 @@ pub(super) struct Recovery {
 }
 
 /// What somebody replied, if anything.
-struct Heard {
+struct StatusReply {
     name: Arc<str>,
-    stands: Option<Stands>,
+    status: Option<TxnStatus>,
 }
 
-impl Heard {
+impl StatusReply {
     fn stage(&self) -> Option<Stage> {
-        self.stands.map(|stands| stands.participant)
+        self.status.map(|status| status.participant)
     }
 }
 
@@ -59,17 +59,17 @@ enum Verdict {
 
 impl Recovery {
     /// Looks after transactions in doubt for ever.
-    pub(super) async fn watch(self) {
+    pub(super) async fn run(self) {
         loop {
-            tokio::time::sleep(LOOK).await;
-            for (txn, prepared) in self.shard.in_doubt(SILENCE) {
+            tokio::time::sleep(SCAN_INTERVAL).await;
+            for (txn, prepared) in self.shard.in_doubt(IN_DOUBT_TIMEOUT) {
                 let this = self.clone();
                 spawn(async move {
                     if this.rules.pre_commit {
                         // Deliberate bug in `three-phase-commit`.
-                        this.end_among_those_up(&txn, &prepared).await;
+                        this.run_termination_protocol(&txn, &prepared).await;
                     } else {
-                        this.ask_coordinator(&txn).await;
+                        this.resolve_with_coordinator(&txn).await;
                     }
                 });
             }
@@ -77,36 +77,39 @@ impl Recovery {
     }
 
     /// Where a transaction stands at this node.
-    pub(super) fn stands(&self, txn: &Txn) -> Stands {
-        Stands { coordinator: self.coordinator.decision(txn), participant: self.shard.stage(txn) }
+    pub(super) fn local_status(&self, txn: &Txn) -> TxnStatus {
+        TxnStatus { coordinator: self.coordinator.decision(txn), participant: self.shard.stage(txn) }
     }
 
-    async fn ask(&self, name: &Arc<str>, txn: &Txn) -> Option<Stands> {
-        if *name == self.mesh.me {
-            return Some(self.stands(txn));
+    async fn query_status(&self, name: &Arc<str>, txn: &Txn) -> Option<TxnStatus> {
+        if *name == self.mesh.node_id {
+            return Some(self.local_status(txn));
         }
-        match self.mesh.ask(name, Request::Stand(txn.clone()), DEADLINE).await {
-            Ok(Reply::Stands(stands)) => Some(stands),
+        match self.mesh.call(name, Request::Stand(txn.clone()), REQUEST_TIMEOUT).await {
+            Ok(Reply::Stands(status)) => Some(status),
             _ => None,
         }
     }
 
-    async fn ask_coordinator(&self, txn: &Txn) {
-        match self.ask(&txn.coordinator, txn).await.map(|stands| stands.coordinator) {
+    async fn resolve_with_coordinator(&self, txn: &Txn) {
+        match self.query_status(&txn.coordinator, txn).await.map(|status| status.coordinator) {
             Some(Decision::Commit) => self.end(txn, true).await,
             Some(Decision::Open) => {}
             // Deliberate bug in `two-phase-commit-impatient`.
-            None if self.rules.keep(Rule::AwaitDecision) => {}
+            None if self.rules.enforces(Rule::AwaitDecision) => {}
             Some(Decision::NoRecord) | None => self.end(txn, false).await,
         }
     }
 
-    async fn end_among_those_up(&self, txn: &Txn, prepared: &Prepared) {
-        let Promise { participants, .. } = &prepared.promise;
-        let asked =
-            participants.iter().map(|name| async { Heard { name: name.clone(), stands: self.ask(name, txn).await } });
-        let (heard, coordinator) = futures::join!(join_all(asked), self.ask(&txn.coordinator, txn));
-        let verdict = verdict(&self.mesh.me, &heard, coordinator.map(|stands| stands.coordinator));
+    async fn run_termination_protocol(&self, txn: &Txn, prepared: &Prepared) {
+        let PreparedWrites { participants, .. } = &prepared.prepared_writes;
+        let queries = participants
+            .iter()
+            .map(|name| async { StatusReply { name: name.clone(), status: self.query_status(name, txn).await } });
+        let (reported_status, coordinator) =
+            futures::join!(join_all(queries), self.query_status(&txn.coordinator, txn));
+        let verdict =
+            termination_verdict(&self.mesh.node_id, &reported_status, coordinator.map(|status| status.coordinator));
         tracing::info!(
             "resolves transaction {} without its coordinator {}, which is silent: {verdict:?}",
             txn.number,
@@ -116,51 +119,63 @@ impl Recovery {
             Verdict::Wait => return,
             Verdict::Abort | Verdict::Commit => {}
             Verdict::PreCommitFirst => {
-                let up = heard.iter().filter(|heard| heard.stands.is_some());
-                let requests = up.map(|heard| self.mesh.ask(&heard.name, Request::PreCommit(txn.clone()), DEADLINE));
+                let live_participants =
+                    reported_status.iter().filter(|reported_status| reported_status.status.is_some());
+                let requests = live_participants.map(|reported_status| {
+                    self.mesh.call(&reported_status.name, Request::PreCommit(txn.clone()), REQUEST_TIMEOUT)
+                });
                 join_all(requests).await;
             }
         }
         let commit = verdict != Verdict::Abort;
         self.end(txn, commit).await;
-        for other in participants.iter().filter(|name| **name != self.mesh.me) {
-            let (mesh, other, request) = (self.mesh.clone(), other.clone(), Request::End(txn.clone(), commit));
+        for peer in participants.iter().filter(|name| **name != self.mesh.node_id) {
+            let (mesh, peer, request) = (self.mesh.clone(), peer.clone(), Request::End(txn.clone(), commit));
             spawn(async move {
-                let _unheard = mesh.ask(&other, request, DEADLINE).await;
+                let _reply = mesh.call(&peer, request, REQUEST_TIMEOUT).await;
             });
         }
     }
 
     async fn end(&self, txn: &Txn, commit: bool) {
-        self.mesh.fail_stop.checked(self.shard.end(txn, commit).await).await;
+        self.mesh.fail_stop.unwrap_or_halt(self.shard.end(txn, commit).await).await;
     }
 }
 
-/// The rule of the termination protocol, for `me` among all participants, itself included.
-fn verdict(me: &Arc<str>, heard: &[Heard], coordinator: Option<Decision>) -> Verdict {
-    let any = |which: fn(Stage) -> bool| heard.iter().filter_map(Heard::stage).any(which);
+/// The rule of the termination protocol, for `node_id` among all participants, itself included.
+fn termination_verdict(node_id: &Arc<str>, reported_status: &[StatusReply], coordinator: Option<Decision>) -> Verdict {
+    let any_stage = |predicate: fn(Stage) -> bool| reported_status.iter().filter_map(StatusReply::stage).any(predicate);
     if coordinator == Some(Decision::Open) {
         return Verdict::Wait;
     }
-    if coordinator == Some(Decision::Commit) || any(|stage| stage == Stage::Committed) {
+    if coordinator == Some(Decision::Commit) || any_stage(|stage| stage == Stage::Committed) {
         return Verdict::Commit;
     }
-    if any(|stage| matches!(stage, Stage::Aborted | Stage::NotVoted)) {
+    if any_stage(|stage| matches!(stage, Stage::Aborted | Stage::NotVoted)) {
         return Verdict::Abort;
     }
-    let is_up = |heard: &&Heard| {
-        matches!(heard.stage(), Some(Stage::Prepared { restarted: false } | Stage::PreCommitted { restarted: false }))
+    let is_up = |reported_status: &&StatusReply| {
+        matches!(
+            reported_status.stage(),
+            Some(Stage::Prepared { restarted: false } | Stage::PreCommitted { restarted: false })
+        )
     };
-    match heard.iter().find(is_up) {
+    match reported_status.iter().find(is_up) {
         // The first of those that are up acts for all.
-        Some(first) if first.name != *me => Verdict::Wait,
+        Some(first) if first.name != *node_id => Verdict::Wait,
         Some(_) => {
-            let knows = |heard: &Heard| heard.stage() == Some(Stage::PreCommitted { restarted: false });
-            if heard.iter().any(knows) { Verdict::PreCommitFirst } else { Verdict::Abort }
+            let is_pre_committed = |reported_status: &StatusReply| {
+                reported_status.stage() == Some(Stage::PreCommitted { restarted: false })
+            };
+            if reported_status.iter().any(is_pre_committed) { Verdict::PreCommitFirst } else { Verdict::Abort }
         }
         // All were restarted: only all together know that nobody has decided.
-        None if coordinator.is_none() || heard.iter().any(|heard| heard.stands.is_none()) => Verdict::Wait,
-        None if any(|stage| matches!(stage, Stage::PreCommitted { .. })) => Verdict::Commit,
+        None if coordinator.is_none()
+            || reported_status.iter().any(|reported_status| reported_status.status.is_none()) =>
+        {
+            Verdict::Wait
+        }
+        None if any_stage(|stage| matches!(stage, Stage::PreCommitted { .. })) => Verdict::Commit,
         None => Verdict::Abort,
     }
 }
@@ -170,52 +185,52 @@ mod tests {
     use super::*;
 
     const UNCERTAIN: Stage = Stage::Prepared { restarted: false };
-    const KNOWS: Stage = Stage::PreCommitted { restarted: false };
+    const PRE_COMMITTED: Stage = Stage::PreCommitted { restarted: false };
 
     /// What `n1` concludes when itself, `n2`, … stand so.
-    fn concludes(stages: &[Option<Stage>], coordinator: Option<Decision>) -> Verdict {
-        let heard = |(number, stage): (usize, &Option<Stage>)| Heard {
+    fn verdict_for(stages: &[Option<Stage>], coordinator: Option<Decision>) -> Verdict {
+        let reported_status = |(number, stage): (usize, &Option<Stage>)| StatusReply {
             name: format!("n{}", number + 1).into(),
-            stands: stage.map(|participant| Stands { coordinator: Decision::NoRecord, participant }),
+            status: stage.map(|participant| TxnStatus { coordinator: Decision::NoRecord, participant }),
         };
-        let heard: Vec<Heard> = stages.iter().enumerate().map(heard).collect();
-        verdict(&"n1".into(), &heard, coordinator)
+        let reported_status: Vec<StatusReply> = stages.iter().enumerate().map(reported_status).collect();
+        termination_verdict(&"n1".into(), &reported_status, coordinator)
     }
 
     #[test]
-    fn those_that_are_up_abort_what_none_of_them_knows_to_be_agreed() {
-        assert_eq!(concludes(&[Some(UNCERTAIN), Some(UNCERTAIN)], None), Verdict::Abort);
-        assert_eq!(concludes(&[Some(UNCERTAIN), None], None), Verdict::Abort);
+    fn aborts_if_no_live_participant_is_pre_committed() {
+        assert_eq!(verdict_for(&[Some(UNCERTAIN), Some(UNCERTAIN)], None), Verdict::Abort);
+        assert_eq!(verdict_for(&[Some(UNCERTAIN), None], None), Verdict::Abort);
         let restarted = Some(Stage::PreCommitted { restarted: true });
         assert_eq!(
-            concludes(&[Some(UNCERTAIN), restarted], None),
+            verdict_for(&[Some(UNCERTAIN), restarted], None),
             Verdict::Abort,
             "a restarted participant must not affect the decision"
         );
     }
 
     #[test]
-    fn what_one_of_them_knows_all_must_know_before_a_commit() {
-        assert_eq!(concludes(&[Some(UNCERTAIN), Some(KNOWS)], None), Verdict::PreCommitFirst);
-        assert_eq!(concludes(&[Some(KNOWS), None], None), Verdict::PreCommitFirst);
+    fn pre_commits_everywhere_before_committing() {
+        assert_eq!(verdict_for(&[Some(UNCERTAIN), Some(PRE_COMMITTED)], None), Verdict::PreCommitFirst);
+        assert_eq!(verdict_for(&[Some(PRE_COMMITTED), None], None), Verdict::PreCommitFirst);
     }
 
     #[test]
-    fn a_decision_that_anybody_knows_is_everybodys() {
-        assert_eq!(concludes(&[Some(UNCERTAIN), Some(Stage::Aborted)], None), Verdict::Abort);
-        assert_eq!(concludes(&[Some(UNCERTAIN), Some(Stage::NotVoted)], None), Verdict::Abort);
-        assert_eq!(concludes(&[Some(KNOWS), Some(Stage::Committed)], None), Verdict::Commit);
-        assert_eq!(concludes(&[Some(KNOWS), None], Some(Decision::Commit)), Verdict::Commit);
-        assert_eq!(concludes(&[Some(KNOWS), Some(KNOWS)], Some(Decision::Open)), Verdict::Wait);
+    fn adopts_a_decision_known_to_any_node() {
+        assert_eq!(verdict_for(&[Some(UNCERTAIN), Some(Stage::Aborted)], None), Verdict::Abort);
+        assert_eq!(verdict_for(&[Some(UNCERTAIN), Some(Stage::NotVoted)], None), Verdict::Abort);
+        assert_eq!(verdict_for(&[Some(PRE_COMMITTED), Some(Stage::Committed)], None), Verdict::Commit);
+        assert_eq!(verdict_for(&[Some(PRE_COMMITTED), None], Some(Decision::Commit)), Verdict::Commit);
+        assert_eq!(verdict_for(&[Some(PRE_COMMITTED), Some(PRE_COMMITTED)], Some(Decision::Open)), Verdict::Wait);
     }
 
     #[test]
-    fn who_was_restarted_waits_for_the_others_unless_all_were() {
-        let (uncertain, knows) = (Stage::Prepared { restarted: true }, Stage::PreCommitted { restarted: true });
-        assert_eq!(concludes(&[Some(uncertain), Some(UNCERTAIN)], Some(Decision::NoRecord)), Verdict::Wait);
-        assert_eq!(concludes(&[Some(uncertain), None], Some(Decision::NoRecord)), Verdict::Wait);
-        assert_eq!(concludes(&[Some(uncertain), Some(uncertain)], None), Verdict::Wait);
-        assert_eq!(concludes(&[Some(uncertain), Some(uncertain)], Some(Decision::NoRecord)), Verdict::Abort);
-        assert_eq!(concludes(&[Some(uncertain), Some(knows)], Some(Decision::NoRecord)), Verdict::Commit);
+    fn restarted_participant_waits_unless_all_restarted() {
+        let (uncertain, pre_committed) = (Stage::Prepared { restarted: true }, Stage::PreCommitted { restarted: true });
+        assert_eq!(verdict_for(&[Some(uncertain), Some(UNCERTAIN)], Some(Decision::NoRecord)), Verdict::Wait);
+        assert_eq!(verdict_for(&[Some(uncertain), None], Some(Decision::NoRecord)), Verdict::Wait);
+        assert_eq!(verdict_for(&[Some(uncertain), Some(uncertain)], None), Verdict::Wait);
+        assert_eq!(verdict_for(&[Some(uncertain), Some(uncertain)], Some(Decision::NoRecord)), Verdict::Abort);
+        assert_eq!(verdict_for(&[Some(uncertain), Some(pre_committed)], Some(Decision::NoRecord)), Verdict::Commit);
     }
 }

@@ -9,113 +9,116 @@ use std::time::Duration;
 use tokio::sync::Notify;
 use tokio::time::{Instant, timeout_at};
 
-use super::durable::{Promise, Record, Remembered};
+use super::durable::{PreparedWrites, Record, RecoveredState};
 use super::locks::{Locks, Mode};
 use super::message::{Reply, Stage, Txn, Vote};
-use super::published::Published;
+use super::published::MonitorReporter;
 use super::{Rule, Rules};
 use crate::node::disk::DiskError;
 use crate::node::journal::Journal;
 use crate::node::spawn;
-use crate::shortener::machine::{Command, Machine, Outcome, Proposal};
-use crate::shortener::transaction::{Write, codes, written};
+use crate::shortener::machine::{Command, Outcome, Proposal, StateMachine};
+use crate::shortener::transaction::{Write, accessed_codes, written_codes};
 
 /// How long a request waits for links that others hold. Two transactions that wait for each other both give up.
-const WAIT: Duration = Duration::from_millis(150);
+const LOCK_TIMEOUT: Duration = Duration::from_millis(150);
 
 /// How long a transaction may hold links before it asks for votes: its coordinator may be gone.
-const LEASE: Duration = Duration::from_secs(1);
+const LOCK_LEASE: Duration = Duration::from_secs(1);
 
 /// The shard of one node; clones are the same.
 #[derive(Clone)]
 pub(super) struct Shard {
     state: Arc<Mutex<State>>,
     journal: Journal<Record>,
-    freed: Arc<Notify>,
+    lock_released: Arc<Notify>,
     rules: Rules,
-    published: Published,
+    reporter: MonitorReporter,
 }
 
 #[derive(Default)]
 struct State {
-    machine: Machine,
+    machine: StateMachine,
     locks: Locks,
     /// Transactions that hold locks and have not voted.
     reading: BTreeSet<Txn>,
     prepared: BTreeMap<Txn, Prepared>,
     ended: BTreeMap<Txn, bool>,
     /// Transactions that have lost their locks before they voted.
-    given_up: BTreeSet<Txn>,
+    abandoned: BTreeSet<Txn>,
     /// Commands that were told that nothing will come of them; a second copy must not make that untrue.
-    turned_away: BTreeSet<((Arc<str>, u64), u64)>,
+    rejected_commands: BTreeSet<((Arc<str>, u64), u64)>,
 }
 
 impl State {
     fn is_past_reading(&self, txn: &Txn) -> bool {
-        self.prepared.contains_key(txn) || self.ended.contains_key(txn) || self.given_up.contains(txn)
+        self.prepared.contains_key(txn) || self.ended.contains_key(txn) || self.abandoned.contains(txn)
     }
 }
 
 /// A transaction that this participant has voted yes to.
 #[derive(Clone, Debug)]
 pub(super) struct Prepared {
-    pub(super) promise: Promise,
+    pub(super) prepared_writes: PreparedWrites,
     pub(super) stage: Stage,
     /// When it was last heard of.
-    heard: Instant,
+    last_activity: Instant,
 }
 
 impl Prepared {
-    fn new(promise: Promise, stage: Stage) -> Prepared {
-        Prepared { promise, stage, heard: Instant::now() }
+    fn new(prepared_writes: PreparedWrites, stage: Stage) -> Prepared {
+        Prepared { prepared_writes, stage, last_activity: Instant::now() }
     }
 }
 
 impl Shard {
     /// The shard as the journal tells it; links of transactions in doubt are locked as before.
     pub(super) fn recover(
-        remembered: &mut Remembered,
+        recovered: &mut RecoveredState,
         journal: Journal<Record>,
         rules: Rules,
-        published: Published,
+        reporter: MonitorReporter,
     ) -> Shard {
         let mut state = State {
-            machine: std::mem::take(&mut remembered.machine),
-            ended: std::mem::take(&mut remembered.ended),
+            machine: std::mem::take(&mut recovered.machine),
+            ended: std::mem::take(&mut recovered.ended),
             ..State::default()
         };
-        state.machine.show_all(&published.states());
-        for (txn, (promise, pre_committed)) in std::mem::take(&mut remembered.prepared) {
-            for write in &promise.writes {
-                state.locks.take(write.code(), Mode::Exclusive, &txn);
+        state.machine.publish_all(&reporter.state_log());
+        for (txn, (prepared_writes, pre_committed)) in std::mem::take(&mut recovered.prepared) {
+            for write in &prepared_writes.writes {
+                state.locks.acquire(write.code(), Mode::Exclusive, &txn);
             }
-            let prepared = Prepared::new(promise, Stage::after_restart(pre_committed));
+            let prepared = Prepared::new(prepared_writes, Stage::after_restart(pre_committed));
             state.prepared.insert(txn, prepared);
         }
-        Shard { state: Arc::new(Mutex::new(state)), journal, freed: Arc::default(), rules, published }
+        Shard { state: Arc::new(Mutex::new(state)), journal, lock_released: Arc::default(), rules, reporter }
     }
 
     /// Executes a command whose links are all here, as soon as no transaction holds one.
     pub(super) async fn run(&self, proposal: Proposal) -> Result<Reply, DiskError> {
-        let end = Instant::now() + WAIT;
+        let deadline = Instant::now() + LOCK_TIMEOUT;
         let id = (proposal.session.clone(), proposal.number);
         let outcome = loop {
             {
                 let mut state = self.state();
-                if state.turned_away.contains(&id) {
+                if state.rejected_commands.contains(&id) {
                     return Ok(Reply::Busy);
                 }
-                if touched(&proposal.command).iter().all(|(code, mode)| state.locks.grants(code, *mode, None)) {
+                if required_locks(&proposal.command)
+                    .iter()
+                    .all(|(code, mode)| state.locks.can_acquire(code, *mode, None))
+                {
                     let outcome = state.machine.apply(&proposal);
-                    state.machine.show(proposal.command.codes(), &self.published.states());
+                    state.machine.publish(proposal.command.codes(), &self.reporter.state_log());
                     // Below this the state itself knows a late copy.
-                    state.turned_away.retain(|(session, number)| *session != id.0 || *number >= proposal.settled);
+                    state.rejected_commands.retain(|(session, number)| *session != id.0 || *number >= proposal.settled);
                     self.journal.append(&Record::Ran(proposal))?;
                     break outcome;
                 }
             }
-            if !self.wait(end).await {
-                self.state().turned_away.insert(id);
+            if !self.wait_for_release(deadline).await {
+                self.state().rejected_commands.insert(id);
                 return Ok(Reply::Busy);
             }
         };
@@ -131,61 +134,61 @@ impl Shard {
 
     /// Locks links for a transaction, and reads them. A second copy of the message finds the locks taken by the first; one
     /// that comes when the transaction has voted, was given up or has ended must not take them again.
-    pub(super) async fn read(&self, txn: Txn, wanted: Vec<(String, Mode)>) -> Result<Reply, DiskError> {
-        let end = Instant::now() + WAIT;
-        let seen = loop {
+    pub(super) async fn read(&self, txn: Txn, requested_locks: Vec<(String, Mode)>) -> Result<Reply, DiskError> {
+        let deadline = Instant::now() + LOCK_TIMEOUT;
+        let link_states = loop {
             {
                 let mut state = self.state();
                 if state.is_past_reading(&txn) {
                     return Ok(Reply::Busy);
                 }
-                if wanted.iter().all(|(code, mode)| state.locks.grants(code, *mode, Some(&txn))) {
-                    for (code, mode) in &wanted {
-                        state.locks.take(code, *mode, &txn);
+                if requested_locks.iter().all(|(code, mode)| state.locks.can_acquire(code, *mode, Some(&txn))) {
+                    for (code, mode) in &requested_locks {
+                        state.locks.acquire(code, *mode, &txn);
                     }
                     state.reading.insert(txn.clone());
                     let read = |(code, _): &(String, Mode)| (state.machine.target(code), state.machine.history(code));
-                    break wanted.iter().map(read).collect();
+                    break requested_locks.iter().map(read).collect();
                 }
             }
-            if !self.wait(end).await {
+            if !self.wait_for_release(deadline).await {
                 return Ok(Reply::Busy);
             }
         };
         self.journal.sync().await?;
         let shard = self.clone();
         spawn(async move {
-            tokio::time::sleep(LEASE).await;
-            shard.give_up(&txn);
+            tokio::time::sleep(LOCK_LEASE).await;
+            shard.abandon(&txn);
         });
-        Ok(Reply::Read(seen))
+        Ok(Reply::Read(link_states))
     }
 
     /// Votes. A yes is a promise that survives a crash.
-    pub(super) async fn prepare(&self, txn: Txn, promise: Promise) -> Result<Reply, DiskError> {
+    pub(super) async fn prepare(&self, txn: Txn, prepared_writes: PreparedWrites) -> Result<Reply, DiskError> {
         {
             let mut state = self.state();
             if !state.prepared.contains_key(&txn) {
                 if !state.reading.remove(&txn) {
                     return Ok(Reply::Vote(Vote::No));
                 }
-                if promise.writes.is_empty() {
+                if prepared_writes.writes.is_empty() {
                     state.locks.release(&txn);
-                    self.freed.notify_waiters();
+                    self.lock_released.notify_waiters();
                     return Ok(Reply::Vote(Vote::ReadOnly));
                 }
                 // Deliberate bug in `two-phase-commit-early-release`.
-                if self.rules.keep(Rule::HoldLocks) {
+                if self.rules.enforces(Rule::HoldLocks) {
                     state.locks.release_shared(&txn);
                 } else {
                     state.locks.release(&txn);
                 }
-                self.freed.notify_waiters();
+                self.lock_released.notify_waiters();
                 // Deliberate bug in `two-phase-commit-broken-promise`.
-                if self.rules.keep(Rule::LogPromise) {
-                    self.journal.append(&Record::Prepared(txn.clone(), promise.clone()))?;
+                if self.rules.enforces(Rule::LogVote) {
+                    self.journal.append(&Record::Prepared(txn.clone(), prepared_writes.clone()))?;
                 }
-                state.prepared.insert(txn, Prepared::new(promise, Stage::Prepared { restarted: false }));
+                state.prepared.insert(txn, Prepared::new(prepared_writes, Stage::Prepared { restarted: false }));
             }
         }
         self.journal.sync().await?;
@@ -200,11 +203,11 @@ impl Shard {
                 return Ok(Reply::Vote(if state.ended.get(txn) == Some(&true) { Vote::Yes } else { Vote::No }));
             };
             if prepared.stage != (Stage::Prepared { restarted: false }) {
-                let is_known = prepared.stage == Stage::PreCommitted { restarted: false };
-                return Ok(if is_known { Reply::Done } else { Reply::Busy });
+                let is_pre_committed = prepared.stage == Stage::PreCommitted { restarted: false };
+                return Ok(if is_pre_committed { Reply::Done } else { Reply::Busy });
             }
             prepared.stage = Stage::PreCommitted { restarted: false };
-            prepared.heard = Instant::now();
+            prepared.last_activity = Instant::now();
             self.journal.append(&Record::PreCommitted(txn.clone()))?;
         }
         self.journal.sync().await?;
@@ -216,19 +219,21 @@ impl Shard {
         {
             let mut state = self.state();
             if state.reading.remove(txn) {
-                state.given_up.insert(txn.clone());
+                state.abandoned.insert(txn.clone());
             }
             if let Some(prepared) = state.prepared.remove(txn) {
                 if commit {
-                    state.machine.write(&prepared.promise.writes);
-                    state.machine.show(prepared.promise.writes.iter().map(Write::code), &self.published.states());
+                    state.machine.write(&prepared.prepared_writes.writes);
+                    state
+                        .machine
+                        .publish(prepared.prepared_writes.writes.iter().map(Write::code), &self.reporter.state_log());
                 }
                 state.ended.insert(txn.clone(), commit);
-                self.published.ends(txn, commit);
+                self.reporter.report_outcome(txn, commit);
                 self.journal.append(&Record::Ended(txn.clone(), commit))?;
             }
             state.locks.release(txn);
-            self.freed.notify_waiters();
+            self.lock_released.notify_waiters();
         }
         self.journal.sync().await?;
         Ok(Reply::Done)
@@ -236,7 +241,7 @@ impl Shard {
 
     /// How far a transaction is here. Who is asked has not heard the coordinator for long: it won't vote yes any more.
     pub(super) fn stage(&self, txn: &Txn) -> Stage {
-        self.give_up(txn);
+        self.abandon(txn);
         let state = self.state();
         match (state.ended.get(txn), state.prepared.get(txn)) {
             (Some(true), _) => Stage::Committed,
@@ -247,31 +252,31 @@ impl Shard {
     }
 
     /// The transactions that were not heard of for so long; from now on they count as heard of.
-    pub(super) fn in_doubt(&self, silence: Duration) -> Vec<(Txn, Prepared)> {
+    pub(super) fn in_doubt(&self, idle_timeout: Duration) -> Vec<(Txn, Prepared)> {
         let mut state = self.state();
         let now = Instant::now();
-        let silent = state.prepared.iter_mut().filter(|(_, prepared)| now - prepared.heard >= silence);
-        silent
+        let inactive = state.prepared.iter_mut().filter(|(_, prepared)| now - prepared.last_activity >= idle_timeout);
+        inactive
             .map(|(txn, prepared)| {
-                prepared.heard = now;
+                prepared.last_activity = now;
                 (txn.clone(), prepared.clone())
             })
             .collect()
     }
 
     /// A transaction that has not voted loses its locks, and will not vote yes.
-    fn give_up(&self, txn: &Txn) {
+    fn abandon(&self, txn: &Txn) {
         let mut state = self.state();
         if state.reading.remove(txn) {
-            state.given_up.insert(txn.clone());
+            state.abandoned.insert(txn.clone());
             state.locks.release(txn);
-            self.freed.notify_waiters();
+            self.lock_released.notify_waiters();
         }
     }
 
     /// Waits until some link is free; false when time is up.
-    async fn wait(&self, end: Instant) -> bool {
-        timeout_at(end, self.freed.notified()).await.is_ok()
+    async fn wait_for_release(&self, deadline: Instant) -> bool {
+        timeout_at(deadline, self.lock_released.notified()).await.is_ok()
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
@@ -280,7 +285,7 @@ impl Shard {
 }
 
 /// The links that a command touches. A redirect is counted beside a link's target, so that readers don't stand against it.
-fn touched(command: &Command) -> Vec<(&str, Mode)> {
+fn required_locks(command: &Command) -> Vec<(&str, Mode)> {
     match command {
         Command::Follow { code } => vec![(code, Mode::Shared)],
         Command::Create { code, .. }
@@ -290,9 +295,9 @@ fn touched(command: &Command) -> Vec<(&str, Mode)> {
         | Command::RetargetFenced { code, .. }
         | Command::Delete { code } => vec![(code, Mode::Exclusive)],
         Command::Transact(steps) => {
-            let written = written(steps);
-            let mode = |code: &str| if written.contains(code) { Mode::Exclusive } else { Mode::Shared };
-            codes(steps).into_iter().map(|code| (code, mode(code))).collect()
+            let written_codes = written_codes(steps);
+            let mode = |code: &str| if written_codes.contains(code) { Mode::Exclusive } else { Mode::Shared };
+            accessed_codes(steps).into_iter().map(|code| (code, mode(code))).collect()
         }
         // No transaction holds a lock of the clients'.
         Command::Lock { .. } | Command::Unlock { .. } => Vec::new(),
@@ -312,26 +317,26 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_second_copy_of_a_read_neither_waits_for_the_first_nor_locks_what_has_ended() {
+    async fn duplicate_read_does_not_block_or_relock_after_the_transaction_ends() {
         let journal = Journal::open(&SimulatedDisk::default().disk(), "commit").unwrap().0;
-        let published = Published { me: "n1".into(), monitor: InvariantMonitor::default() };
-        let shard = Shard::recover(&mut Remembered::default(), journal, TWO_PHASES, published);
-        let wanted = vec![("a".to_owned(), Mode::Exclusive)];
-        let read = |number| shard.read(txn(number), wanted.clone());
+        let reporter = MonitorReporter { node_id: "n1".into(), monitor: InvariantMonitor::default() };
+        let shard = Shard::recover(&mut RecoveredState::default(), journal, TWO_PHASES, reporter);
+        let requested_locks = vec![("a".to_owned(), Mode::Exclusive)];
+        let read = |number| shard.read(txn(number), requested_locks.clone());
         let work = async {
-            let begun = Instant::now();
+            let start_time = Instant::now();
             for copy in 0..2 {
                 assert!(matches!(read(1).await, Ok(Reply::Read(_))), "copy {copy}");
             }
-            assert_eq!(begun.elapsed(), Duration::ZERO);
+            assert_eq!(start_time.elapsed(), Duration::ZERO);
             let writes = vec![Write::Target("a".into(), "https://one".into())];
-            let promise = Promise { writes, participants: Vec::new() };
-            assert!(matches!(shard.prepare(txn(1), promise).await, Ok(Reply::Vote(Vote::Yes))));
+            let prepared_writes = PreparedWrites { writes, participants: Vec::new() };
+            assert!(matches!(shard.prepare(txn(1), prepared_writes).await, Ok(Reply::Vote(Vote::Yes))));
             assert!(matches!(read(1).await, Ok(Reply::Busy)), "the transaction has already voted");
             shard.end(&txn(1), true).await.unwrap();
             assert!(matches!(read(1).await, Ok(Reply::Busy)), "the transaction has already finished");
             assert!(matches!(read(2).await, Ok(Reply::Read(_))), "the link should be unlocked");
-            tokio::time::sleep(2 * LEASE).await;
+            tokio::time::sleep(2 * LOCK_LEASE).await;
             assert!(matches!(read(2).await, Ok(Reply::Busy)), "the transaction timed out waiting for its coordinator");
             assert!(matches!(read(3).await, Ok(Reply::Read(_))), "the link should be unlocked");
         };

@@ -1,13 +1,13 @@
 //! Weakened variants of two-phase commit: each leaves one rule out, and claims what it can't hold any more.
 
 use super::{Rule, Rules, TWO_PHASE_COMMIT, TWO_PHASES, start};
-use crate::system::story::{Failure, LOST_WRITES, Story, TORN};
+use crate::system::description::{Failure, LOST_WRITE_ANOMALIES, SystemDescription, TORN_TRANSACTION_ANOMALIES};
 use crate::system::{Claim, Level, MINIMUM, System};
 
-const WEAKENED: &[Claim] = &[Claim { level: Level::Serializable, under: MINIMUM, weakened: true }];
+const BUGGY_CLAIMS: &[Claim] = &[Claim { level: Level::Serializable, under: MINIMUM, weakened: true }];
 
 const fn without(rule: Rule) -> Rules {
-    Rules { left_out: Some(rule), ..TWO_PHASES }
+    Rules { disabled_rule: Some(rule), ..TWO_PHASES }
 }
 
 /// Weakened: a restarted coordinator does not know what it has decided.
@@ -15,12 +15,12 @@ pub const TWO_PHASE_COMMIT_FORGETFUL: System = System {
     name: "two-phase-commit-forgetful",
     about: "`two-phase-commit`, but the coordinator does not persist its commit decisions",
     gives_up: "atomicity: after a restart, the coordinator aborts a transaction that some participants have committed",
-    claims: WEAKENED,
-    story: Story {
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
         mechanism: "This variant is two-phase commit, except that the coordinator keeps its commit decisions only in \
                     memory.",
         failures: &[Failure {
-            anomalies: TORN,
+            anomalies: TORN_TRANSACTION_ANOMALIES,
             steps: &[
                 "All participants vote yes, and the coordinator decides to commit. One participant receives the \
                  decision and applies its writes.",
@@ -43,12 +43,12 @@ pub const TWO_PHASE_COMMIT_BROKEN_PROMISE: System = System {
     name: "two-phase-commit-broken-promise",
     about: "`two-phase-commit`, but a participant votes yes without persisting its prepared state",
     gives_up: "atomicity: a restarted participant cannot commit a transaction that it voted for",
-    claims: WEAKENED,
-    story: Story {
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
         mechanism: "This variant is two-phase commit, except that a participant keeps its prepared state only in \
                     memory.",
         failures: &[Failure {
-            anomalies: TORN,
+            anomalies: TORN_TRANSACTION_ANOMALIES,
             steps: &[
                 "All participants vote yes, and the coordinator decides to commit.",
                 "[if crash] One participant crashes before receiving the decision, and restarts without its prepared \
@@ -60,7 +60,7 @@ pub const TWO_PHASE_COMMIT_BROKEN_PROMISE: System = System {
             cost: "One fsync on each participant per transaction.",
         }],
     },
-    start: |node| start(node, without(Rule::LogPromise)),
+    start: |node| start(node, without(Rule::LogVote)),
     ..TWO_PHASE_COMMIT
 };
 
@@ -69,12 +69,12 @@ pub const TWO_PHASE_COMMIT_EARLY_RELEASE: System = System {
     name: "two-phase-commit-early-release",
     about: "`two-phase-commit`, but a participant releases its locks as soon as it votes",
     gives_up: "isolation: a transaction can observe or overwrite part of another transaction",
-    claims: WEAKENED,
-    story: Story {
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
         mechanism: "This variant is two-phase commit, except that a participant releases its locks as soon as it \
                     votes yes.",
         failures: &[Failure {
-            anomalies: TORN,
+            anomalies: TORN_TRANSACTION_ANOMALIES,
             steps: &[
                 "A transaction swaps the URLs of two links. Its participants vote yes and release their locks.",
                 "A second transaction reads the links before both writes are applied, and sees half of the swap.",
@@ -95,12 +95,12 @@ pub const TWO_PHASE_COMMIT_IMPATIENT: System = System {
     name: "two-phase-commit-impatient",
     about: "`two-phase-commit`, but an in-doubt participant aborts on a timeout (a heuristic decision)",
     gives_up: "atomicity: one participant can abort after the others have committed",
-    claims: WEAKENED,
-    story: Story {
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
         mechanism: "This variant is two-phase commit, except that an in-doubt participant aborts and releases its \
                     locks when the coordinator does not respond.",
         failures: &[Failure {
-            anomalies: TORN,
+            anomalies: TORN_TRANSACTION_ANOMALIES,
             steps: &[
                 "All participants vote yes, and the coordinator decides to commit. One participant receives the \
                  decision and applies its writes.",
@@ -122,12 +122,12 @@ pub const TWO_PHASE_COMMIT_TORN_LOG: System = System {
     name: "two-phase-commit-torn-log",
     about: "`two-phase-commit`, but recovery does not truncate a torn record at the end of the log",
     gives_up: "durability: writes acknowledged after a torn write are lost at the next restart",
-    claims: WEAKENED,
-    story: Story {
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
         mechanism: "This variant is two-phase commit, except that recovery leaves a torn record in the log. On \
                     startup, a node reads its log only up to the first incomplete record.",
         failures: &[Failure {
-            anomalies: LOST_WRITES,
+            anomalies: LOST_WRITE_ANOMALIES,
             steps: &[
                 "[if power-loss] A node loses power in the middle of a write, which leaves a torn record at the end of \
                  its log.",
@@ -142,6 +142,6 @@ pub const TWO_PHASE_COMMIT_TORN_LOG: System = System {
             cost: "None.",
         }],
     },
-    start: |node| start(node, without(Rule::CutTornEnd)),
+    start: |node| start(node, without(Rule::TruncateTornTail)),
     ..TWO_PHASE_COMMIT
 };

@@ -8,14 +8,14 @@ use async_trait::async_trait;
 use super::cache::{Cache, Entry};
 use super::store::Store;
 use super::tally::Tally;
-use super::{DEADLINE, Reply, Request, Write, watch_peers};
+use super::{REQUEST_TIMEOUT, Reply, Request, Write, watch_peers};
 use crate::net::http;
 use crate::net::peers::{self, Peers};
 use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture, spawn};
 use crate::shortener::redis::REDIS;
-use crate::shortener::{Answer, Links, Target, Unavailable, api};
-use crate::system::story::{Failure, OLD_READS, Story};
+use crate::shortener::{Links, Target, Unavailable, WriteResult, api};
+use crate::system::description::{Failure, STALE_READ_ANOMALIES, SystemDescription};
 use crate::system::{Claim, Level, MINIMUM, Offer, System};
 
 /// What the caches offer: no transactions and no locks, which would need to know every cached link that they touch.
@@ -30,12 +30,12 @@ pub const REDIS_CACHE: System = System {
     source: "\"Distributed systems training in Elixir\", part 2",
     offers: OFFERS,
     claims: &[Claim { level: Level::Timeline, under: MINIMUM, weakened: false }],
-    story: Story {
+    story: SystemDescription {
         mechanism: "Redis stores each link with a version number, and every node caches links. A writer broadcasts \
                     the new version, and an older version never replaces a newer one. A node revalidates a cache \
                     entry that is more than 400 ms old, provided that Redis is reachable.",
         failures: &[Failure {
-            anomalies: OLD_READS,
+            anomalies: STALE_READ_ANOMALIES,
             steps: &[
                 "A client updates a link through one node, which broadcasts the update.",
                 "[if partition] Another node has not yet received the update, or is partitioned. It serves a read from \
@@ -46,7 +46,7 @@ pub const REDIS_CACHE: System = System {
             cost: "One round trip to Redis per read, and no reads while Redis is unreachable.",
         }],
     },
-    start: |node| start(node, Copies::Versioned),
+    start: |node| start(node, CachePolicy::Versioned),
     ..REDIS
 };
 
@@ -56,12 +56,12 @@ pub const CACHE_FILL_RACE: System = System {
     about: "`redis-cache` without versions, so a cache fill can race with an invalidation",
     gives_up: "convergence: a cached link can stay stale forever, even without faults",
     claims: &[Claim { level: Level::Timeline, under: MINIMUM, weakened: true }],
-    story: Story {
+    story: SystemDescription {
         mechanism: "Redis stores the links, and every node caches them without version numbers. A writer broadcasts \
                     an invalidation. On a cache miss, a node reads from Redis and caches the result shortly \
                     afterward.",
         failures: &[Failure {
-            anomalies: OLD_READS,
+            anomalies: STALE_READ_ANOMALIES,
             steps: &[
                 "A node has a cache miss and reads the current URL from Redis.",
                 "Before the node caches the URL, another node updates the link and broadcasts an invalidation.",
@@ -74,7 +74,7 @@ pub const CACHE_FILL_RACE: System = System {
             cost: "One version counter per link in Redis.",
         }],
     },
-    start: |node| start(node, Copies::Unversioned),
+    start: |node| start(node, CachePolicy::Unversioned),
     ..REDIS_CACHE
 };
 
@@ -84,11 +84,11 @@ pub const REDIS_CACHE_DEAF: System = System {
     about: "`redis-cache`, but cache entries are never revalidated",
     gives_up: "convergence: a node that misses an update serves the old URL forever",
     claims: &[Claim { level: Level::Timeline, under: MINIMUM, weakened: true }],
-    story: Story {
+    story: SystemDescription {
         mechanism: "Redis stores each link with a version number, and every node caches links. A writer broadcasts \
                     the new version once. A cache entry is used until a newer version arrives.",
         failures: &[Failure {
-            anomalies: OLD_READS,
+            anomalies: STALE_READ_ANOMALIES,
             steps: &[
                 "[if partition] A client updates a link. The broadcast to some nodes is lost, or a partition blocks \
                  it. [else] A client updates a link. The broadcast to some nodes is lost.",
@@ -100,7 +100,7 @@ pub const REDIS_CACHE_DEAF: System = System {
             cost: "One Redis read every 400 ms for each link in use.",
         }],
     },
-    start: |node| start(node, Copies::Unconfirmed),
+    start: |node| start(node, CachePolicy::NeverRevalidated),
     ..REDIS_CACHE
 };
 
@@ -109,35 +109,35 @@ const FILL_DELAY: Duration = Duration::from_millis(25);
 
 /// How copies are kept right.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Copies {
+enum CachePolicy {
     /// Writers send the new version, an older one never replaces a newer, and a copy is confirmed again after a while.
     Versioned,
     /// Writers say that a copy is to be forgotten, and a copy stays until then.
     Unversioned,
     /// Writers send the new version, an older one never replaces a newer, and a copy is never asked after again.
-    Unconfirmed,
+    NeverRevalidated,
 }
 
-fn start(node: Node, copies: Copies) -> NodeFuture {
+fn start(node: Node, policy: CachePolicy) -> NodeFuture {
     Box::pin(async move {
-        let tally = Tally::begin(&node).await?;
+        let tally = Tally::open(&node).await?;
         let links = CachedLinks {
             store: Store::new(&node),
-            cache: Cache::shown_on(StateLog::new(&node.id, &node.board)),
-            peers: Peers::of(&node),
+            cache: Cache::with_state_log(StateLog::new(&node.id, &node.board)),
+            peers: Peers::new(&node),
             tally,
             node: node.clone(),
-            copies,
+            policy,
         };
         let cache = links.cache.clone();
-        watch_peers(&node, &links.peers, &links.tally, move || cache.doubt_all());
-        let (served, notified) = (node.clone(), links.clone());
+        watch_peers(&node, &links.peers, &links.tally, move || cache.mark_all_stale());
+        let (server_node, server_links) = (node.clone(), links.clone());
         spawn(async move {
-            let take = move |_, request| {
-                let links = notified.clone();
-                async move { links.take(request) }
+            let handler = move |_, request| {
+                let links = server_links.clone();
+                async move { links.handle_request(request) }
             };
-            if let Err(error) = peers::serve(&served, take).await {
+            if let Err(error) = peers::serve(&server_node, handler).await {
                 tracing::error!("could not listen for peer connections: {error}");
             }
         });
@@ -152,16 +152,16 @@ struct CachedLinks {
     peers: Peers<Request, Reply>,
     tally: Tally,
     node: Node,
-    copies: Copies,
+    policy: CachePolicy,
 }
 
 impl CachedLinks {
     /// What a peer says.
-    fn take(&self, request: Request) -> Reply {
+    fn handle_request(&self, request: Request) -> Reply {
         match request {
-            Request::Heartbeat(known) => return Reply::Redirects(self.tally.lacking(&known)),
+            Request::Heartbeat(peer_lengths) => return Reply::Redirects(self.tally.missing_from(&peer_lengths)),
             Request::Fill(code, entry) => {
-                self.cache.offer(&code, entry);
+                self.cache.insert_unless_older(&code, entry);
             }
             Request::Forget(code) => self.cache.remove(&code),
             _ => tracing::warn!("received a request that only a link's owner can handle"),
@@ -170,11 +170,11 @@ impl CachedLinks {
     }
 
     /// The copy that needs no confirmation.
-    fn copy(&self, code: &str) -> Option<Entry> {
-        match self.copies {
-            Copies::Versioned => self.cache.trusted(code),
+    fn usable_entry(&self, code: &str) -> Option<Entry> {
+        match self.policy {
+            CachePolicy::Versioned => self.cache.get_fresh(code),
             // Deliberate bug in `redis-cache-deaf`.
-            Copies::Unversioned | Copies::Unconfirmed => self.cache.any(code),
+            CachePolicy::Unversioned | CachePolicy::NeverRevalidated => self.cache.get_any_age(code),
         }
     }
 
@@ -183,39 +183,39 @@ impl CachedLinks {
         let (cache, code) = (self.cache.clone(), code.to_owned());
         spawn(async move {
             tokio::time::sleep(FILL_DELAY).await;
-            cache.offer(&code, entry);
+            cache.insert_unless_older(&code, entry);
         });
     }
 
-    async fn write(&self, code: &str, write: Write) -> Result<Answer, Unavailable> {
+    async fn write(&self, code: &str, write: Write) -> Result<WriteResult, Unavailable> {
         match self.store.write(&write).await {
-            Ok((answer, entry)) => {
-                let news = match self.copies {
-                    Copies::Versioned | Copies::Unconfirmed => {
-                        Request::Fill(code.to_owned(), self.cache.offer(code, entry))
+            Ok((result, entry)) => {
+                let update = match self.policy {
+                    CachePolicy::Versioned | CachePolicy::NeverRevalidated => {
+                        Request::Fill(code.to_owned(), self.cache.insert_unless_older(code, entry))
                     }
                     // Deliberate bug in `cache-fill-race`.
-                    Copies::Unversioned => {
+                    CachePolicy::Unversioned => {
                         self.cache.remove(code);
                         Request::Forget(code.to_owned())
                     }
                 };
-                self.tell_everybody(&news);
-                Ok(answer)
+                self.broadcast(&update);
+                Ok(result)
             }
             Err(unavailable) => {
-                self.cache.doubt(code);
+                self.cache.mark_stale(code);
                 Err(unavailable)
             }
         }
     }
 
-    /// Sends `news` to every peer, and does not wait: who is not reached finds out when it confirms its copy.
-    fn tell_everybody(&self, news: &Request) {
+    /// Sends `update` to every peer, and does not wait: who is not reached finds out when it confirms its copy.
+    fn broadcast(&self, update: &Request) {
         for peer in self.node.peers.clone() {
-            let (peers, news) = (self.peers.clone(), news.clone());
+            let (peers, update) = (self.peers.clone(), update.clone());
             spawn(async move {
-                if let Err(error) = peers.ask(&peer, news, DEADLINE).await {
+                if let Err(error) = peers.request(&peer, update, REQUEST_TIMEOUT).await {
                     tracing::debug!("could not send the cache update to {peer}: {error}");
                 }
             });
@@ -225,48 +225,48 @@ impl CachedLinks {
 
 #[async_trait]
 impl Links for CachedLinks {
-    async fn create(&self, code: &str, url: &str) -> Result<Answer, Unavailable> {
+    async fn create(&self, code: &str, url: &str) -> Result<WriteResult, Unavailable> {
         self.write(code, Write::Create { code: code.to_owned(), url: url.to_owned() }).await
     }
 
-    async fn claim(&self, alias: &str, url: &str) -> Result<Answer, Unavailable> {
+    async fn claim(&self, alias: &str, url: &str) -> Result<WriteResult, Unavailable> {
         self.write(alias, Write::Claim { alias: alias.to_owned(), url: url.to_owned() }).await
     }
 
-    async fn retarget(&self, code: &str, url: &str) -> Result<Answer, Unavailable> {
+    async fn retarget(&self, code: &str, url: &str) -> Result<WriteResult, Unavailable> {
         self.write(code, Write::Retarget { code: code.to_owned(), url: url.to_owned() }).await
     }
 
-    async fn compare_and_set(&self, code: &str, old: &str, new: &str) -> Result<Answer, Unavailable> {
+    async fn compare_and_set(&self, code: &str, old: &str, new: &str) -> Result<WriteResult, Unavailable> {
         let write = Write::CompareAndSet { code: code.to_owned(), old: old.to_owned(), new: new.to_owned() };
         self.write(code, write).await
     }
 
-    async fn delete(&self, code: &str) -> Result<Answer, Unavailable> {
+    async fn delete(&self, code: &str) -> Result<WriteResult, Unavailable> {
         self.write(code, Write::Delete { code: code.to_owned() }).await
     }
 
     async fn follow(&self, code: &str) -> Result<Option<Target>, Unavailable> {
-        let entry = match self.copy(code) {
+        let entry = match self.usable_entry(code) {
             Some(entry) => entry,
             None => match self.store.read(code).await {
                 Ok(entry) => {
                     self.fill_later(code, entry.clone());
                     entry
                 }
-                Err(unreached) => self.cache.any(code).ok_or(unreached)?,
+                Err(redis_error) => self.cache.get_any_age(code).ok_or(redis_error)?,
             },
         };
         super::follow(&self.tally, code, entry.url).await
     }
 
     async fn follow_cached(&self, code: &str) -> Result<Option<Target>, Unavailable> {
-        let entry = self.cache.any(code).ok_or(Unavailable::NotCached)?;
+        let entry = self.cache.get_any_age(code).ok_or(Unavailable::NotCached)?;
         super::follow(&self.tally, code, entry.url).await
     }
 
     async fn follow_fresh(&self, code: &str) -> Result<Option<Target>, Unavailable> {
-        let entry = self.cache.offer(code, self.store.read(code).await?);
+        let entry = self.cache.insert_unless_older(code, self.store.read(code).await?);
         super::follow(&self.tally, code, entry.url).await
     }
 

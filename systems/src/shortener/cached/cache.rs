@@ -12,7 +12,7 @@ use tokio::time::Instant;
 use crate::node::monitor::states::StateLog;
 
 /// For how long a copy is trusted: the bound on how stale a link is once the network is whole again.
-const TRUSTED: Duration = Duration::from_millis(400);
+const ENTRY_TTL: Duration = Duration::from_millis(400);
 
 /// A link as some write left it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -34,43 +34,48 @@ impl fmt::Display for Entry {
 /// A node's copies; clones are the same.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Cache {
-    copies: Arc<Mutex<BTreeMap<String, Copy>>>,
+    entries: Arc<Mutex<BTreeMap<String, CachedEntry>>>,
     states: StateLog,
 }
 
 #[derive(Clone, Debug)]
-struct Copy {
+struct CachedEntry {
     entry: Entry,
     /// When the truth last said so; `None` if that is in doubt.
-    confirmed: Option<Instant>,
+    validated_at: Option<Instant>,
 }
 
 impl Cache {
     /// An empty one, which says there what it holds.
-    pub(super) fn shown_on(states: StateLog) -> Cache {
+    pub(super) fn with_state_log(states: StateLog) -> Cache {
         Cache { states, ..Cache::default() }
     }
 
     /// The copy of a link, whatever its age.
-    pub(super) fn any(&self, code: &str) -> Option<Entry> {
-        self.copies().get(code).map(|copy| copy.entry.clone())
+    pub(super) fn get_any_age(&self, code: &str) -> Option<Entry> {
+        self.entries().get(code).map(|cached| cached.entry.clone())
     }
 
     /// The copy of a link, if it can be trusted.
-    pub(super) fn trusted(&self, code: &str) -> Option<Entry> {
-        let copies = self.copies();
-        let copy = copies.get(code)?;
-        (copy.confirmed?.elapsed() <= TRUSTED).then(|| copy.entry.clone())
+    pub(super) fn get_fresh(&self, code: &str) -> Option<Entry> {
+        let entries = self.entries();
+        let cached = entries.get(code)?;
+        (cached.validated_at?.elapsed() <= ENTRY_TTL).then(|| cached.entry.clone())
     }
 
     /// Takes what the truth said a moment ago, unless a newer copy is there; returns the newer of the two.
-    pub(super) fn offer(&self, code: &str, entry: Entry) -> Entry {
-        let mut copies = self.copies();
-        match copies.get(code) {
-            Some(copy) if copy.entry.version > entry.version => copy.entry.clone(),
+    pub(super) fn insert_unless_older(&self, code: &str, entry: Entry) -> Entry {
+        let mut entries = self.entries();
+        match entries.get(code) {
+            Some(cached) if cached.entry.version > entry.version => cached.entry.clone(),
             _ => {
-                self.states.holds_version(code, entry.to_string(), (entry.version > 0).then_some(entry.version));
-                copies.insert(code.to_owned(), Copy { entry: entry.clone(), confirmed: Some(Instant::now()) });
+                self.states.record_versioned_value(
+                    code,
+                    entry.to_string(),
+                    (entry.version > 0).then_some(entry.version),
+                );
+                entries
+                    .insert(code.to_owned(), CachedEntry { entry: entry.clone(), validated_at: Some(Instant::now()) });
                 entry
             }
         }
@@ -78,26 +83,26 @@ impl Cache {
 
     /// Forgets a link.
     pub(super) fn remove(&self, code: &str) {
-        self.copies().remove(code);
-        self.states.holds(code, None);
+        self.entries().remove(code);
+        self.states.record_value(code, None);
     }
 
     /// Trusts the copy of a link no longer: nobody knows whether a write took effect.
-    pub(super) fn doubt(&self, code: &str) {
-        if let Some(copy) = self.copies().get_mut(code) {
-            copy.confirmed = None;
+    pub(super) fn mark_stale(&self, code: &str) {
+        if let Some(cached) = self.entries().get_mut(code) {
+            cached.validated_at = None;
         }
     }
 
     /// Trusts no copy any longer: a peer was away, and what it wrote may not have been sent.
-    pub(super) fn doubt_all(&self) {
-        for copy in self.copies().values_mut() {
-            copy.confirmed = None;
+    pub(super) fn mark_all_stale(&self) {
+        for cached in self.entries().values_mut() {
+            cached.validated_at = None;
         }
     }
 
-    fn copies(&self) -> MutexGuard<'_, BTreeMap<String, Copy>> {
-        self.copies.lock().expect("the mutex is not poisoned")
+    fn entries(&self) -> MutexGuard<'_, BTreeMap<String, CachedEntry>> {
+        self.entries.lock().expect("the mutex is not poisoned")
     }
 }
 
@@ -112,22 +117,22 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn an_older_version_never_replaces_a_newer_one_nor_a_tombstone() {
         let cache = Cache::default();
-        cache.offer("a", entry(2, Some("new")));
-        assert_eq!(cache.offer("a", entry(1, Some("old"))), entry(2, Some("new")));
-        cache.offer("a", entry(3, None));
-        cache.offer("a", entry(2, Some("new")));
-        assert_eq!(cache.any("a"), Some(entry(3, None)));
+        cache.insert_unless_older("a", entry(2, Some("new")));
+        assert_eq!(cache.insert_unless_older("a", entry(1, Some("old"))), entry(2, Some("new")));
+        cache.insert_unless_older("a", entry(3, None));
+        cache.insert_unless_older("a", entry(2, Some("new")));
+        assert_eq!(cache.get_any_age("a"), Some(entry(3, None)));
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_copy_is_trusted_for_a_while_and_not_when_in_doubt() {
+    async fn an_entry_is_fresh_until_it_expires_or_is_marked_stale() {
         let cache = Cache::default();
-        cache.offer("a", entry(1, Some("url")));
-        assert!(cache.trusted("a").is_some());
-        tokio::time::advance(super::TRUSTED * 2).await;
-        assert!(cache.trusted("a").is_none() && cache.any("a").is_some());
-        cache.offer("a", entry(1, Some("url")));
-        cache.doubt_all();
-        assert!(cache.trusted("a").is_none());
+        cache.insert_unless_older("a", entry(1, Some("url")));
+        assert!(cache.get_fresh("a").is_some());
+        tokio::time::advance(super::ENTRY_TTL * 2).await;
+        assert!(cache.get_fresh("a").is_none() && cache.get_any_age("a").is_some());
+        cache.insert_unless_older("a", entry(1, Some("url")));
+        cache.mark_all_stale();
+        assert!(cache.get_fresh("a").is_none());
     }
 }

@@ -20,21 +20,21 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Answer, Target, Unavailable};
+use super::{Target, Unavailable, WriteResult};
 use crate::net::call::CallError;
 use crate::net::peers::Peers;
 use crate::node::{Node, spawn};
 use cache::Entry;
-use tally::{Known, Piece, Tally};
+use tally::{ListLengths, Segment, Tally};
 
 #[doc(hidden)]
 pub use crate::compat::cached_aliases::*;
 
 /// How long a node waits for Redis, or for a peer: a request may need both, and its client waits a second.
-const DEADLINE: Duration = Duration::from_millis(300);
+const REQUEST_TIMEOUT: Duration = Duration::from_millis(300);
 
 /// How often a node asks each peer whether it is there and has counted the same.
-const HEARTBEAT: Duration = Duration::from_millis(500);
+const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(500);
 
 /// What nodes ask of each other.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -46,13 +46,13 @@ enum Request {
     /// What does the link that you own lead to?
     LookUp(String),
     /// Write a link that you own; a link may bring this twice.
-    Write(Key, Write),
+    Write(IdempotencyKey, Write),
     /// Are you there? Which redirects do I not know of?
-    Heartbeat(Known),
+    Heartbeat(ListLengths),
 }
 
 /// Which write of which incarnation of a node: what arrives twice is recognised by it.
-type Key = (Arc<str>, u64);
+type IdempotencyKey = (Arc<str>, u64);
 
 /// A write, as it is sent to a link's owner.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -68,32 +68,32 @@ enum Write {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 enum Reply {
     Taken,
-    Found(Result<Option<String>, Refusal>),
-    Written(Result<Answer, Refusal>),
-    Redirects(Vec<Piece>),
+    Found(Result<Option<String>, PeerError>),
+    Written(Result<WriteResult, PeerError>),
+    Redirects(Vec<Segment>),
 }
 
 /// Why a peer could not do what it was asked.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-struct Refusal {
+struct PeerError {
     may_take_effect: bool,
     reason: String,
 }
 
-impl From<Unavailable> for Refusal {
-    fn from(unavailable: Unavailable) -> Refusal {
+impl From<Unavailable> for PeerError {
+    fn from(unavailable: Unavailable) -> PeerError {
         let may_take_effect = matches!(unavailable, Unavailable::MayTakeEffect(_));
         let (Unavailable::NoEffect(reason) | Unavailable::MayTakeEffect(reason)) = unavailable else {
-            return Refusal { may_take_effect: false, reason: unavailable.to_string() };
+            return PeerError { may_take_effect: false, reason: unavailable.to_string() };
         };
-        Refusal { may_take_effect, reason }
+        PeerError { may_take_effect, reason }
     }
 }
 
-impl From<Refusal> for Unavailable {
-    fn from(refusal: Refusal) -> Unavailable {
-        let build = if refusal.may_take_effect { Unavailable::MayTakeEffect } else { Unavailable::NoEffect };
-        build(refusal.reason)
+impl From<PeerError> for Unavailable {
+    fn from(peer_error: PeerError) -> Unavailable {
+        let constructor = if peer_error.may_take_effect { Unavailable::MayTakeEffect } else { Unavailable::NoEffect };
+        constructor(peer_error.reason)
     }
 }
 
@@ -102,24 +102,24 @@ fn watch_peers(node: &Node, peers: &Peers<Request, Reply>, tally: &Tally, on_up:
     for peer in node.peers.clone() {
         let (peers, tally, on_up) = (peers.clone(), tally.clone(), on_up.clone());
         spawn(async move {
-            let mut up = true;
+            let mut was_up = true;
             loop {
-                tokio::time::sleep(HEARTBEAT).await;
-                let answered = copy_redirects(&peers, &peer, &tally).await.is_ok();
-                if answered && !up {
+                tokio::time::sleep(HEARTBEAT_INTERVAL).await;
+                let is_up = pull_redirects(&peers, &peer, &tally).await.is_ok();
+                if is_up && !was_up {
                     on_up();
                 }
-                up = answered;
+                was_up = is_up;
             }
         });
     }
 }
 
 /// Copies from a peer until it knows nothing more.
-async fn copy_redirects(peers: &Peers<Request, Reply>, peer: &Arc<str>, tally: &Tally) -> Result<(), CallError> {
+async fn pull_redirects(peers: &Peers<Request, Reply>, peer: &Arc<str>, tally: &Tally) -> Result<(), CallError> {
     loop {
-        match peers.ask(peer, Request::Heartbeat(tally.known()), DEADLINE).await? {
-            Reply::Redirects(pieces) if !pieces.is_empty() => tally.merge(pieces),
+        match peers.request(peer, Request::Heartbeat(tally.list_lengths()), REQUEST_TIMEOUT).await? {
+            Reply::Redirects(segments) if !segments.is_empty() => tally.merge(segments),
             _ => return Ok(()),
         }
     }
@@ -128,7 +128,7 @@ async fn copy_redirects(peers: &Peers<Request, Reply>, peer: &Arc<str>, tally: &
 /// Counts a redirect to the link's target, if it has one, and then answers.
 async fn follow(tally: &Tally, code: &str, url: Option<String>) -> Result<Option<Target>, Unavailable> {
     if url.is_some() {
-        tally.count(code).await.map_err(|error| Unavailable::MayTakeEffect(error.to_string()))?;
+        tally.record_redirect(code).await.map_err(|error| Unavailable::MayTakeEffect(error.to_string()))?;
     }
     Ok(url.map(Target::from))
 }

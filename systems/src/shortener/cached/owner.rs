@@ -13,14 +13,14 @@ use super::broadcast::{OFFERS, REDIS_CACHE};
 use super::cache::Cache;
 use super::store::Store;
 use super::tally::Tally;
-use super::{DEADLINE, Key, Reply, Request, Write, watch_peers};
+use super::{IdempotencyKey, REQUEST_TIMEOUT, Reply, Request, Write, watch_peers};
 use crate::hash_ring::Ring;
 use crate::net::http;
 use crate::net::peers::{self, Peers};
 use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture, spawn};
-use crate::shortener::{Answer, Links, Target, Unavailable, api};
-use crate::system::story::{Failure, OLD_READS, Story};
+use crate::shortener::{Links, Target, Unavailable, WriteResult, api};
+use crate::system::description::{Failure, STALE_READ_ANOMALIES, SystemDescription};
 use crate::system::{Claim, Level, MINIMUM, System};
 
 /// The system.
@@ -31,12 +31,12 @@ pub const REDIS_RING: System = System {
     source: "Karger et al. 1997; \"Distributed systems training in Elixir\", part 3",
     offers: OFFERS,
     claims: &[Claim { level: Level::Timeline, under: MINIMUM, weakened: false }],
-    story: Story {
+    story: SystemDescription {
         mechanism: "Redis stores the links, and a consistent-hash ring assigns each link to one owner node. Only the \
                     owner caches the link, and all writes go through the owner. Other nodes forward reads to the \
                     owner, and fall back to Redis if the owner is unreachable.",
         failures: &[Failure {
-            anomalies: OLD_READS,
+            anomalies: STALE_READ_ANOMALIES,
             steps: &[
                 "Redis applies a write, but the owner does not receive the response and keeps its old cache entry.",
                 "The owner serves the old URL until it revalidates the entry, while reads from Redis return the new \
@@ -47,7 +47,7 @@ pub const REDIS_RING: System = System {
             cost: "One round trip to Redis per read, and no reads while Redis is unreachable.",
         }],
     },
-    start: |node| start(node, Copies::DoneOnce),
+    start: |node| start(node, DuplicatePolicy::Deduplicate),
     ..REDIS_CACHE
 };
 
@@ -59,7 +59,7 @@ pub const REDIS_RING_TWICE: System = System {
                as failed",
     source: "Birrell & Nelson 1984, \"Implementing remote procedure calls\" (at most once)",
     claims: &[Claim { level: Level::Timeline, under: MINIMUM, weakened: true }],
-    story: Story {
+    story: SystemDescription {
         mechanism: "This variant is `redis-ring`, except that the owner does not detect duplicate requests.",
         failures: &[Failure {
             anomalies: &["never-written", "stale-read", "non-linearizable", "thin-air-read"],
@@ -74,41 +74,41 @@ pub const REDIS_RING_TWICE: System = System {
             cost: "The owner must remember the results of each node's recent requests.",
         }],
     },
-    start: |node| start(node, Copies::DoneEach),
+    start: |node| start(node, DuplicatePolicy::Reexecute),
     ..REDIS_RING
 };
 
 /// What becomes of a request that arrives a second time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Copies {
+enum DuplicatePolicy {
     /// It is answered with what came of the first.
-    DoneOnce,
+    Deduplicate,
     /// It is done again.
-    DoneEach,
+    Reexecute,
 }
 
-fn start(node: Node, copies: Copies) -> NodeFuture {
+fn start(node: Node, duplicate_policy: DuplicatePolicy) -> NodeFuture {
     Box::pin(async move {
         let links = OwnedLinks {
-            me: node.id.clone(),
-            ring: Arc::new(Ring::of(&node.everyone())),
+            node_id: node.id.clone(),
+            ring: Arc::new(Ring::new(&node.all_nodes())),
             store: Store::new(&node),
-            cache: Cache::shown_on(StateLog::new(&node.id, &node.board)),
-            peers: Peers::of(&node),
-            tally: Tally::begin(&node).await?,
-            sent: Arc::default(),
-            written: Arc::default(),
-            copies,
+            cache: Cache::with_state_log(StateLog::new(&node.id, &node.board)),
+            peers: Peers::new(&node),
+            tally: Tally::open(&node).await?,
+            writes_sent: Arc::default(),
+            recent_writes: Arc::default(),
+            duplicate_policy,
         };
         let cache = links.cache.clone();
-        watch_peers(&node, &links.peers, &links.tally, move || cache.doubt_all());
-        let (served, owner) = (node.clone(), links.clone());
+        watch_peers(&node, &links.peers, &links.tally, move || cache.mark_all_stale());
+        let (server_node, owner) = (node.clone(), links.clone());
         spawn(async move {
-            let serve = move |_, request| {
+            let handler = move |_, request| {
                 let owner = owner.clone();
                 async move { owner.serve(request).await }
             };
-            if let Err(error) = peers::serve(&served, serve).await {
+            if let Err(error) = peers::serve(&server_node, handler).await {
                 tracing::error!("could not listen for peer connections: {error}");
             }
         });
@@ -118,69 +118,69 @@ fn start(node: Node, copies: Copies) -> NodeFuture {
 
 #[derive(Clone)]
 struct OwnedLinks {
-    me: Arc<str>,
+    node_id: Arc<str>,
     ring: Arc<Ring>,
     store: Store,
     cache: Cache,
     peers: Peers<Request, Reply>,
     tally: Tally,
     /// How many writes this incarnation of the node has sent to owners.
-    sent: Arc<AtomicU64>,
-    written: Arc<Mutex<Written>>,
-    copies: Copies,
+    writes_sent: Arc<AtomicU64>,
+    recent_writes: Arc<Mutex<RecentWrites>>,
+    duplicate_policy: DuplicatePolicy,
 }
 
 /// What came of the last writes of each incarnation of a node, as far as it is known.
-type Written = BTreeMap<Arc<str>, BTreeMap<u64, Arc<OnceCell<Reply>>>>;
+type RecentWrites = BTreeMap<Arc<str>, BTreeMap<u64, Arc<OnceCell<Reply>>>>;
 
 /// The last writes of an incarnation that are remembered: many more than are ever under way at once.
-const REMEMBERED: u64 = 1000;
+const DEDUP_WINDOW: u64 = 1000;
 
 /// What an owner does.
 impl OwnedLinks {
     async fn serve(&self, request: Request) -> Reply {
         match request {
-            Request::Heartbeat(known) => Reply::Redirects(self.tally.lacking(&known)),
+            Request::Heartbeat(peer_lengths) => Reply::Redirects(self.tally.missing_from(&peer_lengths)),
             Request::LookUp(code) => Reply::Found(self.look_up(&code).await.map_err(Into::into)),
             Request::Write(key, write) => {
-                let write = async || Reply::Written(self.write_own(&write).await.map_err(Into::into));
+                let write = async || Reply::Written(self.write_as_owner(&write).await.map_err(Into::into));
                 // Deliberate bug in `redis-ring-twice`.
-                if self.copies == Copies::DoneEach {
+                if self.duplicate_policy == DuplicatePolicy::Reexecute {
                     return write().await;
                 }
-                self.outcome(key).get_or_init(write).await.clone()
+                self.result_cell(key).get_or_init(write).await.clone()
             }
             _ => Reply::Taken,
         }
     }
 
     /// Where the outcome of this write is, or will be.
-    fn outcome(&self, (incarnation, number): Key) -> Arc<OnceCell<Reply>> {
-        let mut written = self.written.lock().expect("the mutex is not poisoned");
-        let of_incarnation = written.entry(incarnation).or_default();
-        *of_incarnation = of_incarnation.split_off(&number.saturating_sub(REMEMBERED));
-        of_incarnation.entry(number).or_default().clone()
+    fn result_cell(&self, (incarnation, number): IdempotencyKey) -> Arc<OnceCell<Reply>> {
+        let mut recent_writes = self.recent_writes.lock().expect("the mutex is not poisoned");
+        let results = recent_writes.entry(incarnation).or_default();
+        *results = results.split_off(&number.saturating_sub(DEDUP_WINDOW));
+        results.entry(number).or_default().clone()
     }
 
     async fn look_up(&self, code: &str) -> Result<Option<String>, Unavailable> {
-        let entry = match self.cache.trusted(code) {
+        let entry = match self.cache.get_fresh(code) {
             Some(entry) => entry,
             None => match self.store.read(code).await {
-                Ok(entry) => self.cache.offer(code, entry),
-                Err(unreached) => self.cache.any(code).ok_or(unreached)?,
+                Ok(entry) => self.cache.insert_unless_older(code, entry),
+                Err(redis_error) => self.cache.get_any_age(code).ok_or(redis_error)?,
             },
         };
         Ok(entry.url)
     }
 
-    async fn write_own(&self, write: &Write) -> Result<Answer, Unavailable> {
+    async fn write_as_owner(&self, write: &Write) -> Result<WriteResult, Unavailable> {
         match self.store.write(write).await {
-            Ok((answer, entry)) => {
-                self.cache.offer(write.code(), entry);
-                Ok(answer)
+            Ok((result, entry)) => {
+                self.cache.insert_unless_older(write.code(), entry);
+                Ok(result)
             }
             Err(unavailable) => {
-                self.cache.doubt(write.code());
+                self.cache.mark_stale(write.code());
                 Err(unavailable)
             }
         }
@@ -191,25 +191,25 @@ impl OwnedLinks {
 impl OwnedLinks {
     /// The owner of a link, if it is another node.
     fn remote_owner(&self, code: &str) -> Option<&Arc<str>> {
-        Some(self.ring.owner(code)).filter(|owner| **owner != self.me)
+        Some(self.ring.owner(code)).filter(|owner| **owner != self.node_id)
     }
 
     /// Asks the link's owner where it leads.
     async fn look_up_at_owner(&self, code: &str) -> Result<Option<String>, Unavailable> {
         let Some(owner) = self.remote_owner(code) else { return self.look_up(code).await };
-        match self.peers.ask(owner, Request::LookUp(code.to_owned()), DEADLINE).await {
-            Ok(Reply::Found(found)) => Ok(found?),
+        match self.peers.request(owner, Request::LookUp(code.to_owned()), REQUEST_TIMEOUT).await {
+            Ok(Reply::Found(result)) => Ok(result?),
             Ok(reply) => Err(Unavailable::NoEffect(format!("{owner} answered {reply:?}"))),
             // Nothing was counted yet, and a look-up has no effect of its own.
             Err(error) => Err(Unavailable::NoEffect(error.to_string())),
         }
     }
 
-    async fn write(&self, write: Write) -> Result<Answer, Unavailable> {
-        let Some(owner) = self.remote_owner(write.code()) else { return self.write_own(&write).await };
-        let key = (self.tally.incarnation().clone(), self.sent.fetch_add(1, Ordering::Relaxed));
-        match self.peers.ask(owner, Request::Write(key, write), DEADLINE).await? {
-            Reply::Written(written) => Ok(written?),
+    async fn write(&self, write: Write) -> Result<WriteResult, Unavailable> {
+        let Some(owner) = self.remote_owner(write.code()) else { return self.write_as_owner(&write).await };
+        let key = (self.tally.incarnation().clone(), self.writes_sent.fetch_add(1, Ordering::Relaxed));
+        match self.peers.request(owner, Request::Write(key, write), REQUEST_TIMEOUT).await? {
+            Reply::Written(result) => Ok(result?),
             reply => Err(Unavailable::MayTakeEffect(format!("{owner} answered {reply:?}"))),
         }
     }
@@ -230,23 +230,23 @@ impl Write {
 
 #[async_trait]
 impl Links for OwnedLinks {
-    async fn create(&self, code: &str, url: &str) -> Result<Answer, Unavailable> {
+    async fn create(&self, code: &str, url: &str) -> Result<WriteResult, Unavailable> {
         self.write(Write::Create { code: code.to_owned(), url: url.to_owned() }).await
     }
 
-    async fn claim(&self, alias: &str, url: &str) -> Result<Answer, Unavailable> {
+    async fn claim(&self, alias: &str, url: &str) -> Result<WriteResult, Unavailable> {
         self.write(Write::Claim { alias: alias.to_owned(), url: url.to_owned() }).await
     }
 
-    async fn retarget(&self, code: &str, url: &str) -> Result<Answer, Unavailable> {
+    async fn retarget(&self, code: &str, url: &str) -> Result<WriteResult, Unavailable> {
         self.write(Write::Retarget { code: code.to_owned(), url: url.to_owned() }).await
     }
 
-    async fn compare_and_set(&self, code: &str, old: &str, new: &str) -> Result<Answer, Unavailable> {
+    async fn compare_and_set(&self, code: &str, old: &str, new: &str) -> Result<WriteResult, Unavailable> {
         self.write(Write::CompareAndSet { code: code.to_owned(), old: old.to_owned(), new: new.to_owned() }).await
     }
 
-    async fn delete(&self, code: &str) -> Result<Answer, Unavailable> {
+    async fn delete(&self, code: &str) -> Result<WriteResult, Unavailable> {
         self.write(Write::Delete { code: code.to_owned() }).await
     }
 
@@ -259,7 +259,7 @@ impl Links for OwnedLinks {
     }
 
     async fn follow_cached(&self, code: &str) -> Result<Option<Target>, Unavailable> {
-        let entry = self.cache.any(code).ok_or(Unavailable::NotCached)?;
+        let entry = self.cache.get_any_age(code).ok_or(Unavailable::NotCached)?;
         super::follow(&self.tally, code, entry.url).await
     }
 

@@ -11,17 +11,17 @@ use serde::{Deserialize, Serialize};
 
 use crate::node::Node;
 use crate::node::disk::DiskError;
-use crate::node::journal::{BadJournal, Journal};
+use crate::node::journal::{Journal, JournalError};
 
 /// At most this many redirects are copied at a time.
-const MOST: usize = 500;
+const MAX_BATCH_SIZE: usize = 500;
 
 /// How much of each incarnation's list a node has.
-pub(super) type Known = BTreeMap<Arc<str>, usize>;
+pub(super) type ListLengths = BTreeMap<Arc<str>, usize>;
 
 /// A piece of one incarnation's list.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Piece {
+pub(super) struct Segment {
     /// The node, and which incarnation: `n1/2`.
     #[serde(rename = "life")]
     pub(super) incarnation: Arc<str>,
@@ -51,19 +51,19 @@ pub(super) struct Tally {
 
 #[derive(Debug, Default)]
 struct Lists {
-    of: BTreeMap<Arc<str>, Vec<Arc<str>>>,
+    by_incarnation: BTreeMap<Arc<str>, Vec<Arc<str>>>,
     totals: BTreeMap<Arc<str>, u64>,
 }
 
 impl Tally {
     /// Begins an incarnation of `node`, with what its earlier incarnations left on its disk.
-    pub(super) async fn begin(node: &Node) -> Result<Tally, BadJournal> {
+    pub(super) async fn open(node: &Node) -> Result<Tally, JournalError> {
         let (journal, records) = Journal::open(&node.disk, "redirects")?;
         let mut lists = Lists::default();
         let mut incarnation: Arc<str> = "".into();
         for record in records {
             match record {
-                Record::Incarnation(began) => incarnation = began,
+                Record::Incarnation(name) => incarnation = name,
                 Record::Followed(code) => lists.append(&incarnation, code),
             }
         }
@@ -75,7 +75,7 @@ impl Tally {
     }
 
     /// Counts one redirect of this node; it is durable when this returns.
-    pub(super) async fn count(&self, code: &str) -> Result<(), DiskError> {
+    pub(super) async fn record_redirect(&self, code: &str) -> Result<(), DiskError> {
         let code: Arc<str> = code.into();
         // The journal first: the order on the disk is the order of the list.
         self.journal.append(&Record::Followed(code.clone()))?;
@@ -94,33 +94,33 @@ impl Tally {
     }
 
     /// How much this node knows.
-    pub(super) fn known(&self) -> Known {
-        self.lists().of.iter().map(|(incarnation, list)| (incarnation.clone(), list.len())).collect()
+    pub(super) fn list_lengths(&self) -> ListLengths {
+        self.lists().by_incarnation.iter().map(|(incarnation, list)| (incarnation.clone(), list.len())).collect()
     }
 
-    /// What this node knows and another, that knows so much, does not: at most [`MOST`] redirects of it.
-    pub(super) fn lacking(&self, known: &Known) -> Vec<Piece> {
+    /// What this node knows and another, that knows so much, does not: at most [`MAX_BATCH_SIZE`] redirects of it.
+    pub(super) fn missing_from(&self, peer_lengths: &ListLengths) -> Vec<Segment> {
         let lists = self.lists();
-        let mut left = MOST;
-        let mut pieces = Vec::new();
-        for (incarnation, list) in &lists.of {
-            let after = known.get(incarnation).copied().unwrap_or(0);
-            let followed: Vec<Arc<str>> = list.iter().skip(after).take(left).cloned().collect();
-            left -= followed.len();
+        let mut remaining = MAX_BATCH_SIZE;
+        let mut segments = Vec::new();
+        for (incarnation, list) in &lists.by_incarnation {
+            let after = peer_lengths.get(incarnation).copied().unwrap_or(0);
+            let followed: Vec<Arc<str>> = list.iter().skip(after).take(remaining).cloned().collect();
+            remaining -= followed.len();
             if !followed.is_empty() {
-                pieces.push(Piece { incarnation: incarnation.clone(), after, followed });
+                segments.push(Segment { incarnation: incarnation.clone(), after, followed });
             }
         }
-        pieces
+        segments
     }
 
     /// Takes over what another node knew; what was known before changes nothing.
-    pub(super) fn merge(&self, pieces: Vec<Piece>) {
+    pub(super) fn merge(&self, segments: Vec<Segment>) {
         let mut lists = self.lists();
-        for Piece { incarnation, after, followed } in pieces {
-            let known = lists.of.get(&incarnation).map_or(0, Vec::len);
-            let Some(seen) = known.checked_sub(after) else { continue };
-            for code in followed.into_iter().skip(seen) {
+        for Segment { incarnation, after, followed } in segments {
+            let local_len = lists.by_incarnation.get(&incarnation).map_or(0, Vec::len);
+            let Some(overlap) = local_len.checked_sub(after) else { continue };
+            for code in followed.into_iter().skip(overlap) {
                 lists.append(&incarnation, code);
             }
         }
@@ -134,7 +134,7 @@ impl Tally {
 impl Lists {
     fn append(&mut self, incarnation: &Arc<str>, code: Arc<str>) {
         *self.totals.entry(code.clone()).or_default() += 1;
-        self.of.entry(incarnation.clone()).or_default().push(code);
+        self.by_incarnation.entry(incarnation.clone()).or_default().push(code);
     }
 }
 
@@ -142,56 +142,60 @@ impl Lists {
 mod tests {
     use futures::FutureExt;
 
-    use super::{Known, Piece, Tally};
+    use super::{ListLengths, Segment, Tally};
     use crate::node::disk::SimulatedDisk;
-    use crate::test_cluster::alone;
+    use crate::test_cluster::standalone_node;
 
     /// The tally of a new incarnation of a node on this disk.
-    fn incarnation(name: &str, disk: &SimulatedDisk) -> Tally {
-        Tally::begin(&alone(name, disk)).now_or_never().expect("the simulated disk completes immediately").unwrap()
+    fn start_incarnation(name: &str, disk: &SimulatedDisk) -> Tally {
+        Tally::open(&standalone_node(name, disk))
+            .now_or_never()
+            .expect("the simulated disk completes immediately")
+            .unwrap()
     }
 
     fn follow(tally: &Tally, code: &str) {
-        tally.count(code).now_or_never().expect("the simulated disk completes immediately").unwrap();
+        tally.record_redirect(code).now_or_never().expect("the simulated disk completes immediately").unwrap();
     }
 
     #[test]
-    fn a_redirect_counts_once_however_often_and_in_whatever_pieces_it_is_copied() {
-        let (from, to) = (incarnation("n1", &SimulatedDisk::default()), incarnation("n2", &SimulatedDisk::default()));
+    fn duplicate_and_overlapping_segments_count_each_redirect_once() {
+        let (from, to) =
+            (start_incarnation("n1", &SimulatedDisk::default()), start_incarnation("n2", &SimulatedDisk::default()));
         for code in ["a", "b", "a"] {
             follow(&from, code);
         }
-        let whole = from.lacking(&Known::new());
-        let [Piece { incarnation, followed, .. }] = whole.as_slice() else {
-            panic!("expected redirects from exactly one incarnation: {whole:?}")
+        let all_segments = from.missing_from(&ListLengths::new());
+        let [Segment { incarnation, followed, .. }] = all_segments.as_slice() else {
+            panic!("expected redirects from exactly one incarnation: {all_segments:?}")
         };
-        let piece =
-            |after: usize| Piece { incarnation: incarnation.clone(), after, followed: followed[after..].to_vec() };
-        to.merge(vec![piece(2)]);
+        let segment_after =
+            |after: usize| Segment { incarnation: incarnation.clone(), after, followed: followed[after..].to_vec() };
+        to.merge(vec![segment_after(2)]);
         assert_eq!(to.total("a"), 0, "the earlier updates have not arrived yet");
-        for pieces in [vec![piece(0)], vec![piece(1)], whole.clone(), vec![piece(2)]] {
-            to.merge(pieces);
+        for segments in [vec![segment_after(0)], vec![segment_after(1)], all_segments.clone(), vec![segment_after(2)]] {
+            to.merge(segments);
             assert_eq!((to.total("a"), to.total("b")), (2, 1));
         }
-        assert_eq!(from.lacking(&to.known()), []);
+        assert_eq!(from.missing_from(&to.list_lengths()), []);
         follow(&to, "a");
         assert_eq!((to.total("a"), from.total("a")), (3, 2));
-        from.merge(to.lacking(&from.known()));
+        from.merge(to.missing_from(&from.list_lengths()));
         assert_eq!(from.total("a"), 3);
     }
 
     #[test]
-    fn the_next_life_keeps_what_was_counted_and_counts_under_a_name_of_its_own() {
+    fn a_new_incarnation_keeps_old_counts_and_starts_a_new_list() {
         let disk = SimulatedDisk::default();
-        let other = incarnation("n2", &SimulatedDisk::default());
-        let first = incarnation("n1", &disk);
+        let other = start_incarnation("n2", &SimulatedDisk::default());
+        let first = start_incarnation("n1", &disk);
         follow(&first, "a");
-        other.merge(first.lacking(&other.known()));
+        other.merge(first.missing_from(&other.list_lengths()));
         disk.lose_unsynced();
-        let second = incarnation("n1", &disk);
+        let second = start_incarnation("n1", &disk);
         assert_eq!(second.total("a"), 1);
         follow(&second, "a");
-        other.merge(second.lacking(&other.known()));
+        other.merge(second.missing_from(&other.list_lengths()));
         assert_eq!((second.total("a"), other.total("a")), (2, 2));
     }
 }

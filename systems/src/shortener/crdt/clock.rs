@@ -8,34 +8,34 @@ use serde::{Deserialize, Serialize};
 use crate::node::clock::Clock;
 
 /// Bits of the logical part.
-const COUNT_BITS: u32 = 16;
+const LOGICAL_BITS: u32 = 16;
 
 /// A moment: milliseconds of a wall clock above, a count of events within the same millisecond below.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(super) struct Stamp(pub(super) u64);
+pub(super) struct Timestamp(pub(super) u64);
 
 /// One node's clock. What it stamps is later than all that it has stamped or witnessed, whatever the wall clock does.
 #[derive(Debug)]
 pub(super) struct HybridClock {
     wall: Clock,
-    latest: Stamp,
+    latest: Timestamp,
 }
 
 impl HybridClock {
-    pub(super) fn on(wall: Clock) -> HybridClock {
-        HybridClock { wall, latest: Stamp::default() }
+    pub(super) fn new(wall: Clock) -> HybridClock {
+        HybridClock { wall, latest: Timestamp::default() }
     }
 
     /// The stamp of a new event. A count that overflows runs into the next millisecond, which keeps the order.
-    pub(super) fn tick(&mut self) -> Stamp {
+    pub(super) fn tick(&mut self) -> Timestamp {
         let wall_ms = u64::try_from(self.wall.now().as_millis()).unwrap_or(u64::MAX);
-        let wall = wall_ms.min(u64::MAX >> COUNT_BITS) << COUNT_BITS;
-        self.latest = Stamp(wall.max(self.latest.0 + 1));
+        let wall = wall_ms.min(u64::MAX >> LOGICAL_BITS) << LOGICAL_BITS;
+        self.latest = Timestamp(wall.max(self.latest.0 + 1));
         self.latest
     }
 
     /// Takes note of a stamp that came from elsewhere: everything from now on is later.
-    pub(super) fn witness(&mut self, stamp: Stamp) {
+    pub(super) fn observe(&mut self, stamp: Timestamp) {
         self.latest = self.latest.max(stamp);
     }
 }
@@ -44,28 +44,28 @@ impl HybridClock {
 mod tests {
     use proptest::prelude::*;
 
-    use super::{HybridClock, Stamp};
+    use super::{HybridClock, Timestamp};
     use crate::node::clock::Clock;
 
     #[test]
-    fn a_clock_that_is_right_stamps_its_time() {
+    fn timestamps_follow_an_accurate_wall_clock() {
         let wall = Clock::default();
-        let mut clock = HybridClock::on(wall.clone());
+        let mut clock = HybridClock::new(wall.clone());
         let now_ms = u64::try_from(wall.now().as_millis()).unwrap();
-        assert_eq!(clock.tick(), Stamp(now_ms << 16));
-        assert_eq!(clock.tick(), Stamp((now_ms << 16) + 1));
+        assert_eq!(clock.tick(), Timestamp(now_ms << 16));
+        assert_eq!(clock.tick(), Timestamp((now_ms << 16) + 1));
     }
 
     proptest! {
         #[test]
         fn stamps_only_grow_however_the_wall_clock_jumps(events in prop::collection::vec((-5000..5000_i64, any::<u32>()), 1..100)) {
             let wall = Clock::default();
-            let mut clock = HybridClock::on(wall.clone());
-            let mut latest = Stamp::default();
-            for (jump_ms, heard) in events {
+            let mut clock = HybridClock::new(wall.clone());
+            let mut latest = Timestamp::default();
+            for (jump_ms, remote_stamp) in events {
                 wall.jump(jump_ms);
-                let heard = Stamp(u64::from(heard) << 20);
-                clock.witness(heard);
+                let heard = Timestamp(u64::from(remote_stamp) << 20);
+                clock.observe(heard);
                 let stamp = clock.tick();
                 prop_assert!(stamp > latest && stamp > heard);
                 latest = stamp;

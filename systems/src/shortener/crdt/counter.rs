@@ -14,8 +14,8 @@ use super::version::Actor;
 pub(super) struct GCounter(BTreeMap<Actor, u64>);
 
 impl GCounter {
-    pub(super) fn increment(&mut self, by: Actor) {
-        *self.0.entry(by).or_default() += 1;
+    pub(super) fn increment(&mut self, actor: Actor) {
+        *self.0.entry(actor).or_default() += 1;
     }
 
     pub(super) fn value(&self) -> u64 {
@@ -25,17 +25,17 @@ impl GCounter {
     /// Joins: of each actor the higher count, which is the later.
     pub(super) fn merge(&mut self, other: &GCounter) {
         for (actor, &count) in &other.0 {
-            let ours = self.0.entry(actor.clone()).or_default();
-            *ours = count.max(*ours);
+            let local_count = self.0.entry(actor.clone()).or_default();
+            *local_count = count.max(*local_count);
         }
     }
 
     /// Adds, which is no join: what is merged twice counts twice.
-    pub(super) fn added(&self, other: &GCounter) -> GCounter {
+    pub(super) fn sum_with(&self, other: &GCounter) -> GCounter {
         let mut sum = self.clone();
         for (actor, count) in &other.0 {
-            let ours = sum.0.entry(actor.clone()).or_default();
-            *ours = ours.saturating_add(*count);
+            let local_count = sum.0.entry(actor.clone()).or_default();
+            *local_count = local_count.saturating_add(*count);
         }
         sum
     }

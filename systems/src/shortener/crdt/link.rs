@@ -11,21 +11,21 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use super::counter::GCounter;
-use super::version::{Dot, Seen};
-use crate::shortener::{Target, in_words};
+use super::version::{Dot, VersionVector};
+use crate::shortener::{Target, describe_link};
 
 /// A link's state; it is only ever changed by steps that grow it and joined with [`Link::merge`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Link {
     /// The changes of this link that are part of this state.
-    seen: Seen,
+    seen: VersionVector,
     /// The latest is the winner.
     targets: BTreeSet<(Dot, String)>,
     redirects: GCounter,
 }
 
 impl Link {
-    pub(super) fn seen(&self) -> &Seen {
+    pub(super) fn seen(&self) -> &VersionVector {
         &self.seen
     }
 
@@ -47,41 +47,41 @@ impl Link {
     }
 
     /// The winner, its siblings and its redirects, as a reader of the run sees them; `None` if the link does not exist.
-    pub(super) fn in_words(&self) -> Option<String> {
+    pub(super) fn describe(&self) -> Option<String> {
         let Target { url, siblings } = self.target()?;
-        let beside =
+        let siblings_suffix =
             if siblings.is_empty() { String::new() } else { format!(", with siblings {}", siblings.join(", ")) };
-        Some(in_words(&(url + &beside), self.redirects()))
+        Some(describe_link(&(url + &siblings_suffix), self.redirects()))
     }
 
     /// Adds a target to those that are there. Doing it again under a new dot protects it from deletes that saw only the
     /// old one.
     pub(super) fn add(&mut self, dot: Dot, url: &str) {
-        self.targets.retain(|(_, present)| present != url);
-        self.place(dot, url);
+        self.targets.retain(|(_, existing_url)| existing_url != url);
+        self.insert_target(dot, url);
     }
 
     /// Puts a target in the place of all that were seen here.
     pub(super) fn put(&mut self, dot: Dot, url: &str) {
         self.targets.clear();
-        self.place(dot, url);
+        self.insert_target(dot, url);
     }
 
     /// Removes all targets that were seen here.
     pub(super) fn clear(&mut self, dot: Dot) {
         self.targets.clear();
-        self.seen.note(dot);
+        self.seen.observe(dot);
     }
 
     /// Counts a redirect.
-    pub(super) fn count(&mut self, dot: Dot) {
+    pub(super) fn count_redirect(&mut self, dot: Dot) {
         self.redirects.increment(dot.by.clone());
-        self.seen.note(dot);
+        self.seen.observe(dot);
     }
 
-    fn place(&mut self, dot: Dot, url: &str) {
+    fn insert_target(&mut self, dot: Dot, url: &str) {
         self.targets.insert((dot.clone(), url.to_owned()));
-        self.seen.note(dot);
+        self.seen.observe(dot);
     }
 
     /// Joins: a target stays if both have it, or if the other has not seen it yet.
@@ -103,7 +103,7 @@ impl Link {
     /// Both joined, but for the redirects, which are added up: what `crdt-sum` does wrong.
     pub(super) fn merged_adding_counts(&self, other: &Link) -> Link {
         let mut joined = self.merged(other);
-        joined.redirects = self.redirects.added(&other.redirects);
+        joined.redirects = self.redirects.sum_with(&other.redirects);
         joined
     }
 
@@ -116,7 +116,7 @@ impl Link {
 
     /// About how many bytes a message spends on it.
     pub(super) fn size_bytes(&self) -> usize {
-        let urls: usize = self.targets.iter().map(|(_, url)| url.len()).sum();
-        urls + 64 * (self.targets.len() + self.seen.iter().count() + 1)
+        let url_bytes: usize = self.targets.iter().map(|(_, url)| url.len()).sum();
+        url_bytes + 64 * (self.targets.len() + self.seen.iter().count() + 1)
     }
 }

@@ -28,10 +28,10 @@ pub mod weakened;
 use async_trait::async_trait;
 use futures::future::try_join;
 
-use super::{Answer, Links, Target, Unavailable, api};
+use super::{Links, Target, Unavailable, WriteResult, api};
 use crate::net::http;
 use crate::node::{Node, NodeFuture};
-use crate::system::story::{Failure, Story};
+use crate::system::description::{Failure, SystemDescription};
 use crate::system::{Claim, Level, MINIMUM, Offer, System};
 use store::Store;
 
@@ -45,7 +45,7 @@ pub const CRDT: System = System {
     redis: None,
     leads: false,
     claims: &[Claim { level: Level::Eventual, under: MINIMUM, weakened: false }],
-    story: Story {
+    story: SystemDescription {
         mechanism: "Every node stores all links and serves requests from its local replica. A node syncs each change \
                     to disk before acknowledging it, and pulls missing changes from its peers (anti-entropy). Merging \
                     gives the same result in any order. Among concurrent updates, the highest hybrid logical clock \
@@ -62,12 +62,12 @@ pub const CRDT: System = System {
             cost: "At least one round trip per request, and no service on the minority side of a partition.",
         }],
     },
-    start: |node| start(node, SOUND),
+    start: |node| start(node, CORRECT_RULES),
 };
 
 /// What becomes of a link that a peer sends.
 #[derive(Clone, Copy, Debug)]
-enum Joining {
+enum MergeStrategy {
     /// It is merged with the own state.
     Merge,
     /// It takes the place of the own state.
@@ -81,12 +81,12 @@ enum Joining {
 /// What sets one variant apart from another.
 #[derive(Clone, Copy, Debug)]
 struct Rules {
-    joining: Joining,
+    merge_strategy: MergeStrategy,
     /// Whether a change is on the disk before it is answered.
-    sync_first: bool,
+    sync_before_ack: bool,
 }
 
-const SOUND: Rules = Rules { joining: Joining::Merge, sync_first: true };
+const CORRECT_RULES: Rules = Rules { merge_strategy: MergeStrategy::Merge, sync_before_ack: true };
 
 fn start(node: Node, rules: Rules) -> NodeFuture {
     Box::pin(async move {
@@ -101,12 +101,12 @@ struct CrdtLinks(Store);
 
 #[async_trait]
 impl Links for CrdtLinks {
-    async fn create(&self, code: &str, url: &str) -> Result<Answer, Unavailable> {
-        let create = self.0.change(code, |link, dot| match link.winner() {
+    async fn create(&self, code: &str, url: &str) -> Result<WriteResult, Unavailable> {
+        let create = self.0.update(code, |link, dot| match link.winner() {
             Some(current) if current != url => Err(refused(current)),
             _ => {
                 link.add(dot, url);
-                Ok(Answer::Done)
+                Ok(WriteResult::Done)
             }
         });
         create.await
@@ -114,10 +114,10 @@ impl Links for CrdtLinks {
 
     /// Counts a redirect, so it is a write too.
     async fn follow(&self, code: &str) -> Result<Option<Target>, Unavailable> {
-        let follow = self.0.change(code, |link, dot| match link.target() {
+        let follow = self.0.update(code, |link, dot| match link.target() {
             None => Err(None),
             target => {
-                link.count(dot);
+                link.count_redirect(dot);
                 Ok(target)
             }
         });
@@ -128,22 +128,22 @@ impl Links for CrdtLinks {
         Ok(self.0.link(code).target())
     }
 
-    async fn claim(&self, alias: &str, url: &str) -> Result<Answer, Unavailable> {
-        let claim = self.0.change(alias, |link, dot| {
+    async fn claim(&self, alias: &str, url: &str) -> Result<WriteResult, Unavailable> {
+        let claim = self.0.update(alias, |link, dot| {
             if let Some(current) = link.winner() {
                 return Err(refused(current));
             }
             link.add(dot, url);
-            Ok(Answer::Done)
+            Ok(WriteResult::Done)
         });
         claim.await
     }
 
-    async fn retarget(&self, code: &str, url: &str) -> Result<Answer, Unavailable> {
-        let retarget = self.0.change(code, |link, dot| {
-            link.winner().ok_or(Answer::Absent)?;
+    async fn retarget(&self, code: &str, url: &str) -> Result<WriteResult, Unavailable> {
+        let retarget = self.0.update(code, |link, dot| {
+            link.winner().ok_or(WriteResult::Absent)?;
             link.put(dot, url);
-            Ok(Answer::Done)
+            Ok(WriteResult::Done)
         });
         retarget.await
     }
@@ -152,16 +152,16 @@ impl Links for CrdtLinks {
         Ok(self.0.link(code).redirects())
     }
 
-    async fn delete(&self, code: &str) -> Result<Answer, Unavailable> {
-        let delete = self.0.change(code, |link, dot| {
-            link.winner().ok_or(Answer::Absent)?;
+    async fn delete(&self, code: &str) -> Result<WriteResult, Unavailable> {
+        let delete = self.0.update(code, |link, dot| {
+            link.winner().ok_or(WriteResult::Absent)?;
             link.clear(dot);
-            Ok(Answer::Done)
+            Ok(WriteResult::Done)
         });
         delete.await
     }
 }
 
-fn refused(current: &str) -> Answer {
-    Answer::Refused(Some(current.to_owned()))
+fn refused(current: &str) -> WriteResult {
+    WriteResult::Refused(Some(current.to_owned()))
 }

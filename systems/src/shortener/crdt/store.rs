@@ -7,22 +7,22 @@ use serde::{Deserialize, Serialize};
 
 use super::link::Link;
 use super::replica::{Chunk, Replica};
-use super::version::{Actor, Dot, Seen};
-use super::{Joining, Rules};
+use super::version::{Actor, Dot, VersionVector};
+use super::{MergeStrategy, Rules};
 use crate::node::Node;
 use crate::node::disk::DiskError;
-use crate::node::journal::{BadJournal, Journal};
+use crate::node::journal::{Journal, JournalError};
 use crate::node::monitor::states::StateLog;
 use crate::shortener::Unavailable;
 
 /// The journal is rewritten when it holds this many records more than twice as many as there are links.
-const SPARE_RECORDS: usize = 1000;
+const COMPACTION_SLACK: usize = 1000;
 
 /// A line of the journal; the state is the last record of each link and the join of all that was seen.
 #[derive(Debug, Serialize, Deserialize)]
 enum Record {
     Link(String, Link),
-    Seen(Seen),
+    Seen(VersionVector),
 }
 
 /// The durable copy; clones are the same.
@@ -37,16 +37,16 @@ pub(super) struct Store {
 #[derive(Debug)]
 struct State {
     replica: Replica,
-    records: usize,
+    record_count: usize,
     /// A sync failed: nobody knows what of the journal is durable until it is rewritten.
-    doubtful: bool,
+    sync_failed: bool,
 }
 
 impl Store {
     /// Begins a new incarnation of the node, on what its disk kept of the ones before.
-    pub(super) fn open(node: &Node, rules: Rules) -> Result<Store, BadJournal> {
-        let (incarnations, begun) = Journal::<u64>::open(&node.disk, "lives")?;
-        let incarnation = begun.last().unwrap_or(&0) + 1;
+    pub(super) fn open(node: &Node, rules: Rules) -> Result<Store, JournalError> {
+        let (incarnations, past_incarnations) = Journal::<u64>::open(&node.disk, "lives")?;
+        let incarnation = past_incarnations.last().unwrap_or(&0) + 1;
         // Before the first change is signed with it: an incarnation that is forgotten would be lived twice.
         incarnations.rewrite([&incarnation])?;
         node.board.begin_incarnation(&node.id, "lives", incarnation);
@@ -56,14 +56,14 @@ impl Store {
         for record in records {
             match record {
                 Record::Link(code, link) => replica.store(&code, link),
-                Record::Seen(seen) => replica.claim(&seen),
+                Record::Seen(seen) => replica.mark_seen(&seen),
             }
         }
         let states = StateLog::new(&node.id, &node.board);
         for (code, link) in replica.links() {
-            states.holds(code, link.in_words());
+            states.record_value(code, link.describe());
         }
-        let state = State { replica, records: count, doubtful: false };
+        let state = State { replica, record_count: count, sync_failed: false };
         Ok(Store { state: Arc::new(Mutex::new(state)), journal, rules, states })
     }
 
@@ -72,55 +72,55 @@ impl Store {
         self.state().replica.link(code)
     }
 
-    pub(super) fn seen(&self) -> Seen {
+    pub(super) fn seen(&self) -> VersionVector {
         self.state().replica.seen().clone()
     }
 
-    /// What of this copy somebody who has seen `theirs` lacks.
-    pub(super) fn newer_than(&self, theirs: &Seen, after: Option<&str>) -> Chunk {
-        self.state().replica.newer_than(theirs, after)
+    /// What of this copy somebody who has seen `peer_version` lacks.
+    pub(super) fn newer_than(&self, peer_version: &VersionVector, after: Option<&str>) -> Chunk {
+        self.state().replica.newer_than(peer_version, after)
     }
 
     /// Changes a link under a new dot, durably; `change` says with an `Err` that there is nothing to change.
-    pub(super) async fn change<T>(
+    pub(super) async fn update<T>(
         &self,
         code: &str,
         change: impl FnOnce(&mut Link, Dot) -> Result<T, T>,
     ) -> Result<T, Unavailable> {
-        let answer = {
+        let result = {
             let mut state = self.state();
             let (mut link, dot) = (state.replica.link(code), state.replica.next_dot());
-            let answer = match change(&mut link, dot) {
-                Ok(answer) => answer,
-                Err(answer) => return Ok(answer),
+            let result = match change(&mut link, dot) {
+                Ok(result) => result,
+                Err(result) => return Ok(result),
             };
             self.append(&mut state, &Record::Link(code.to_owned(), link.clone()))
-                .map_err(|error| nothing_written(&error))?;
-            self.states.holds(code, link.in_words());
-            state.replica.change(code, link);
-            answer
+                .map_err(|error| no_effect_error(&error))?;
+            self.states.record_value(code, link.describe());
+            state.replica.apply_local_change(code, link);
+            result
         };
         self.sync().await.map_err(|error| Unavailable::MayTakeEffect(error.to_string()))?;
-        Ok(answer)
+        Ok(result)
     }
 
     /// Joins links that a peer sent with this copy.
-    pub(super) fn absorb(&self, links: Vec<(String, Link)>) -> Result<(), DiskError> {
+    pub(super) fn merge_links(&self, links: Vec<(String, Link)>) -> Result<(), DiskError> {
         let mut state = self.state();
-        for (code, theirs) in links {
-            let ours = state.replica.link(&code);
-            let joined = match self.rules.joining {
-                Joining::Merge => ours.merged(&theirs),
+        for (code, remote_link) in links {
+            let local_link = state.replica.link(&code);
+            let joined = match self.rules.merge_strategy {
+                MergeStrategy::Merge => local_link.merged(&remote_link),
                 // Deliberate bug in `crdt-lossy`.
-                Joining::Replace => theirs,
+                MergeStrategy::Replace => remote_link,
                 // Deliberate bug in `crdt-sum`.
-                Joining::AddCounts => ours.merged_adding_counts(&theirs),
+                MergeStrategy::AddCounts => local_link.merged_adding_counts(&remote_link),
                 // Deliberate bug in `crdt-resurrects`.
-                Joining::KeepRemoved => ours.merged_keeping_removed(&theirs),
+                MergeStrategy::KeepRemoved => local_link.merged_keeping_removed(&remote_link),
             };
-            if joined != ours {
+            if joined != local_link {
                 self.append(&mut state, &Record::Link(code.clone(), joined.clone()))?;
-                self.states.holds(&code, joined.in_words());
+                self.states.record_value(&code, joined.describe());
                 state.replica.store(&code, joined);
             }
         }
@@ -129,22 +129,22 @@ impl Store {
 
     /// Takes note, durably, that all that `seen` covers was absorbed. Only then are others told so: what a copy claims
     /// to have seen nobody will send it again.
-    pub(super) async fn claim(&self, seen: Seen) -> Result<(), DiskError> {
+    pub(super) async fn mark_seen(&self, seen: VersionVector) -> Result<(), DiskError> {
         if self.state().replica.seen().includes(&seen) {
             return Ok(());
         }
         self.append(&mut self.state(), &Record::Seen(seen.clone()))?;
         self.sync().await?;
-        self.state().replica.claim(&seen);
+        self.state().replica.mark_seen(&seen);
         Ok(())
     }
 
     fn append(&self, state: &mut State, record: &Record) -> Result<(), DiskError> {
-        if state.doubtful || state.records > 2 * state.replica.links().len() + SPARE_RECORDS {
+        if state.sync_failed || state.record_count > 2 * state.replica.links().len() + COMPACTION_SLACK {
             self.rewrite(state)?;
         }
         self.journal.append(record)?;
-        state.records += 1;
+        state.record_count += 1;
         Ok(())
     }
 
@@ -153,19 +153,19 @@ impl Store {
         let links = state.replica.links().iter().map(|(code, link)| Record::Link(code.clone(), link.clone()));
         let records: Vec<Record> = links.chain([Record::Seen(state.replica.seen().clone())]).collect();
         self.journal.rewrite(&records)?;
-        state.records = records.len();
-        state.doubtful = false;
+        state.record_count = records.len();
+        state.sync_failed = false;
         Ok(())
     }
 
     async fn sync(&self) -> Result<(), DiskError> {
         // Deliberate bug in `crdt-no-fsync`.
-        if !self.rules.sync_first {
+        if !self.rules.sync_before_ack {
             return Ok(());
         }
-        let synced = self.journal.sync().await;
-        self.state().doubtful |= synced.is_err();
-        synced
+        let result = self.journal.sync().await;
+        self.state().sync_failed |= result.is_err();
+        result
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
@@ -174,6 +174,6 @@ impl Store {
 }
 
 /// What could not even be appended did not happen.
-fn nothing_written(error: &DiskError) -> Unavailable {
+fn no_effect_error(error: &DiskError) -> Unavailable {
     Unavailable::NoEffect(error.to_string())
 }

@@ -1,18 +1,18 @@
 //! Weakened variants: each leaves one rule out, and claims what it can't hold any more.
 
-use super::{CRDT, Joining, Rules, SOUND, start};
-use crate::system::story::{Failure, Story};
+use super::{CORRECT_RULES, CRDT, MergeStrategy, Rules, start};
+use crate::system::description::{Failure, SystemDescription};
 use crate::system::{Claim, Level, MINIMUM, System};
 
-const WEAKENED: &[Claim] = &[Claim { level: Level::Eventual, under: MINIMUM, weakened: true }];
+const BUGGY_CLAIMS: &[Claim] = &[Claim { level: Level::Eventual, under: MINIMUM, weakened: true }];
 
 /// Weakened: what a peer sends takes the place of what was there.
 pub const CRDT_LOSSY: System = System {
     name: "crdt-lossy",
     about: "`crdt`, but a peer's state overwrites the local state instead of being merged",
     gives_up: "concurrent updates to a link: some are lost, and redirect counts can decrease",
-    claims: WEAKENED,
-    story: Story {
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
         mechanism: "Every node stores all links, serves requests from its local replica and pulls changes from its \
                     peers. The pulled state overwrites the local state.",
         failures: &[Failure {
@@ -27,7 +27,7 @@ pub const CRDT_LOSSY: System = System {
             cost: "Each copy needs metadata that records which nodes have updated it.",
         }],
     },
-    start: |node| start(node, Rules { joining: Joining::Replace, ..SOUND }),
+    start: |node| start(node, Rules { merge_strategy: MergeStrategy::Replace, ..CORRECT_RULES }),
     ..CRDT
 };
 
@@ -36,8 +36,8 @@ pub const CRDT_SUM: System = System {
     name: "crdt-sum",
     about: "`crdt`, but merging adds up the redirect counts instead of taking the maximum",
     gives_up: "correct redirect counts: they grow with every merge",
-    claims: WEAKENED,
-    story: Story {
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
         mechanism: "This variant is `crdt`, except that a merge adds up the two redirect counts for each node instead \
                     of taking the maximum.",
         failures: &[Failure {
@@ -53,7 +53,7 @@ pub const CRDT_SUM: System = System {
             cost: "None. The messages stay the same.",
         }],
     },
-    start: |node| start(node, Rules { joining: Joining::AddCounts, ..SOUND }),
+    start: |node| start(node, Rules { merge_strategy: MergeStrategy::AddCounts, ..CORRECT_RULES }),
     ..CRDT
 };
 
@@ -62,8 +62,8 @@ pub const CRDT_NO_FSYNC: System = System {
     name: "crdt-no-fsync",
     about: "`crdt`, but a node acknowledges a write before syncing it to disk",
     gives_up: "durability: a write is lost if its node loses power before a peer has pulled it",
-    claims: WEAKENED,
-    story: Story {
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
         mechanism: "This variant is `crdt`, except that a node acknowledges a write as soon as the write is in memory.",
         failures: &[Failure {
             anomalies: &["lost", "below-lower-bound", "inexact-final-read", "divergence"],
@@ -77,7 +77,7 @@ pub const CRDT_NO_FSYNC: System = System {
             cost: "One fsync per write.",
         }],
     },
-    start: |node| start(node, Rules { sync_first: false, ..SOUND }),
+    start: |node| start(node, Rules { sync_before_ack: false, ..CORRECT_RULES }),
     ..CRDT
 };
 
@@ -86,8 +86,8 @@ pub const CRDT_RESURRECTS: System = System {
     name: "crdt-resurrects",
     about: "`crdt`, but merging ignores deletions, so a deleted link comes back",
     gives_up: "deletions",
-    claims: WEAKENED,
-    story: Story {
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
         mechanism: "This variant is `crdt`, except that a merge keeps every URL that either replica has, including \
                     deleted URLs.",
         failures: &[Failure {
@@ -103,6 +103,6 @@ pub const CRDT_RESURRECTS: System = System {
             cost: "A version vector per link, or a tombstone per deletion.",
         }],
     },
-    start: |node| start(node, Rules { joining: Joining::KeepRemoved, ..SOUND }),
+    start: |node| start(node, Rules { merge_strategy: MergeStrategy::KeepRemoved, ..CORRECT_RULES }),
     ..CRDT
 };

@@ -38,13 +38,13 @@ use super::api;
 use crate::net::http;
 use crate::net::peers::{self, Peers};
 use crate::node::{Node, NodeFuture, spawn};
-use crate::system::story::{Failure, LOST_WRITES, Story};
+use crate::system::description::{Failure, LOST_WRITE_ANOMALIES, SystemDescription};
 use crate::system::{Claim, Level, MINIMUM, Offer, System};
-use front::Front;
+use front::Frontend;
 use operation::{Operation, Outcome};
 use sentinel::Sentinel;
 use server::Server;
-use store::{End, Entry};
+use store::{Entry, LogPosition};
 
 /// Until a failover it is one Redis; claimed beyond that, it is caught.
 const CLAIMS: &[Claim] = &[
@@ -62,12 +62,12 @@ pub const REDIS_FAILOVER: System = System {
     redis: None,
     leads: true,
     claims: CLAIMS,
-    story: Story {
+    story: SystemDescription {
         mechanism: "One primary executes every operation and acknowledges it immediately. Replication is \
                     asynchronous. When a majority of the sentinels agree that the primary is down, they promote a \
                     replica and start a new epoch.",
         failures: &[Failure {
-            anomalies: LOST_WRITES,
+            anomalies: LOST_WRITE_ANOMALIES,
             steps: &[
                 "A majority of the nodes lose contact with the primary, which keeps acknowledging writes.",
                 "The majority declares the primary down and promotes a replica. There are now two primaries (split \
@@ -83,7 +83,7 @@ pub const REDIS_FAILOVER: System = System {
                    writes but does not eliminate them.",
         }],
     },
-    start: |node| start(node, Variant { waits: false, contests: false }),
+    start: |node| start(node, Variant { waits_for_majority: false, longest_log_wins: false }),
 };
 
 /// Weakened: a write waits for a majority, but what a majority does not have is executed all the same, and shown.
@@ -93,12 +93,12 @@ pub const REDIS_WAIT: System = System {
     gives_up: "linearizability across a failover: a write that misses the majority stays visible, and a failover may \
                keep or drop it",
     source: "Redis documentation, \"WAIT\"; Kingsbury 2013, \"Redis redux\"",
-    story: Story {
+    story: SystemDescription {
         mechanism: "One primary executes every operation immediately and replicates its log. It acknowledges a write \
                     once a majority of the nodes has received it. At a failover, the sentinels promote the replica \
                     with the longest log.",
         failures: &[Failure {
-            anomalies: LOST_WRITES,
+            anomalies: LOST_WRITE_ANOMALIES,
             steps: &[
                 "The primary executes a write but cannot reach a majority, so it reports an unknown outcome. The \
                  write stays in its log, and other clients can observe it.",
@@ -112,7 +112,7 @@ pub const REDIS_WAIT: System = System {
             cost: "One round trip to a majority per operation, including reads.",
         }],
     },
-    start: |node| start(node, Variant { waits: true, contests: false }),
+    start: |node| start(node, Variant { waits_for_majority: true, longest_log_wins: false }),
     ..REDIS_FAILOVER
 };
 
@@ -121,12 +121,12 @@ pub const REDIS_WAIT_LONGEST: System = System {
     name: "redis-wait-longest",
     about: "`redis-wait`, but the primary with the longer log wins a split brain, regardless of its epoch",
     gives_up: "durability: the new primary's writes are lost if the deposed primary has a longer log",
-    story: Story {
+    story: SystemDescription {
         mechanism: "One primary executes every operation immediately and replicates its log. It acknowledges a write \
                     once a majority of the nodes has received it. The longest log wins an election. The longest log \
                     also wins when two primaries meet after a partition.",
         failures: &[Failure {
-            anomalies: LOST_WRITES,
+            anomalies: LOST_WRITE_ANOMALIES,
             steps: &[
                 "[if partition] The primary is partitioned from the majority. It cannot acknowledge writes, but it \
                  still executes and logs them.",
@@ -142,7 +142,7 @@ pub const REDIS_WAIT_LONGEST: System = System {
             cost: "The old primary's unacknowledged writes are discarded, which is safe.",
         }],
     },
-    start: |node| start(node, Variant { waits: true, contests: true }),
+    start: |node| start(node, Variant { waits_for_majority: true, longest_log_wins: true }),
     ..REDIS_WAIT
 };
 
@@ -150,13 +150,13 @@ pub const REDIS_WAIT_LONGEST: System = System {
 #[derive(Clone, Copy, Debug)]
 struct Variant {
     /// A write is acknowledged only when a majority of the nodes has it.
-    waits: bool,
+    waits_for_majority: bool,
     /// A primary that meets one of a higher epoch gives way only if its log is not the longer one.
-    contests: bool,
+    longest_log_wins: bool,
 }
 
 /// How long one node waits for another.
-const DEADLINE: Duration = Duration::from_millis(300);
+const PEER_TIMEOUT: Duration = Duration::from_millis(300);
 
 /// Who is primary, and since which epoch. A higher epoch takes the place of a lower one; an epoch has one primary.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -173,7 +173,7 @@ enum Request {
     /// A front to the primary.
     Execute(Operation),
     /// A primary to a replica.
-    Replicate(Excerpt),
+    Replicate(LogSegment),
     /// A sentinel to another node: are you there, and where does your log end?
     Hello(Reign),
     /// A sentinel to another: is the primary of this reign down for you too?
@@ -187,9 +187,9 @@ enum Request {
 /// A piece of the primary's log, for a replica whose log ends at `onto`; the whole of it, for any replica, if that is
 /// `None`.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-struct Excerpt {
+struct LogSegment {
     reign: Reign,
-    onto: Option<End>,
+    onto: Option<LogPosition>,
     entries: Vec<Entry>,
 }
 
@@ -203,7 +203,7 @@ enum Reply {
     /// It was executed, and nobody knows whether it will last.
     Uncertain(String),
     /// Whom this node follows, and where its log ends.
-    At(Reign, End),
+    At(Reign, LogPosition),
     /// Yes or no.
     Agreed(bool),
 }
@@ -211,37 +211,37 @@ enum Reply {
 fn start(node: Node, variant: Variant) -> NodeFuture {
     Box::pin(async move {
         let server = Server::load(&node, variant).await?;
-        let peers: Peers<Request, Reply> = Peers::of(&node);
+        let peers: Peers<Request, Reply> = Peers::new(&node);
         let sentinel = Sentinel::new(&node, server.clone(), peers.clone());
         server.replicate(&peers);
         sentinel.monitor();
-        let (here, asked) = (node.clone(), (server.clone(), sentinel));
+        let (server_node, components) = (node.clone(), (server.clone(), sentinel));
         spawn(async move {
-            let serve = move |_, request| {
-                let (server, sentinel) = asked.clone();
-                async move { answer(&server, &sentinel, request).await }
+            let handler = move |_, request| {
+                let (server, sentinel) = components.clone();
+                async move { handle_request(&server, &sentinel, request).await }
             };
-            if let Err(error) = peers::serve(&here, serve).await {
+            if let Err(error) = peers::serve(&server_node, handler).await {
                 tracing::error!("could not listen for peer connections: {error}");
             }
         });
-        http::serve(&node.net, api::router(Front::new(server, peers))).await
+        http::serve(&node.net, api::router(Frontend::new(server, peers))).await
     })
 }
 
-async fn answer(server: &Server, sentinel: &Sentinel, request: Request) -> Reply {
+async fn handle_request(server: &Server, sentinel: &Sentinel, request: Request) -> Reply {
     match request {
         Request::Execute(operation) => server.execute(&operation).await,
-        Request::Replicate(excerpt) => server.take(excerpt).await,
-        Request::Hello(reign) => {
-            server.learn(reign);
-            server.whereabouts()
+        Request::Replicate(segment) => server.handle_replicate(segment).await,
+        Request::Hello(leadership) => {
+            server.observe_leadership(leadership);
+            server.status_reply()
         }
-        Request::Promote(reign) => {
-            server.follow(reign);
-            server.whereabouts()
+        Request::Promote(leadership) => {
+            server.follow(leadership);
+            server.status_reply()
         }
-        Request::IsDown(reign) => Reply::Agreed(sentinel.finds_down(&reign)),
+        Request::IsDown(leadership) => Reply::Agreed(sentinel.considers_down(&leadership)),
         Request::Vote(epoch) => Reply::Agreed(sentinel.vote(epoch)),
     }
 }

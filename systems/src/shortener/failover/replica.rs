@@ -2,45 +2,45 @@
 //! that one.
 
 use super::server::Server;
-use super::{Excerpt, Reply};
+use super::{LogSegment, Reply};
 use crate::node::disk::DiskError;
 
 impl Server {
     /// Takes what the primary sends, and says where its log ends then.
-    pub(super) async fn take(&self, excerpt: Excerpt) -> Reply {
-        self.learn(excerpt.reign.clone());
-        let taken = match self.merge(excerpt) {
-            Ok(()) => self.settle().await.map(drop),
+    pub(super) async fn handle_replicate(&self, segment: LogSegment) -> Reply {
+        self.observe_leadership(segment.reign.clone());
+        let result = match self.merge(segment) {
+            Ok(()) => self.sync_log().await.map(drop),
             Err(error) => Err(error),
         };
-        match taken {
-            Ok(()) => self.whereabouts(),
+        match result {
+            Ok(()) => self.status_reply(),
             Err(error) => Reply::Uncertain(error.to_string()),
         }
     }
 
-    fn merge(&self, excerpt: Excerpt) -> Result<(), DiskError> {
+    fn merge(&self, segment: LogSegment) -> Result<(), DiskError> {
         let mut state = self.state();
-        let epoch = excerpt.reign.epoch;
-        if excerpt.reign != state.memory.reign || excerpt.reign.primary == self.me {
+        let epoch = segment.reign.epoch;
+        if segment.reign != state.persistent.reign || segment.reign.primary == self.node_id {
             return Ok(());
         }
         let end = state.store.end();
-        match excerpt.onto {
+        match segment.onto {
             Some(onto) if onto == end => {
-                state.matched = Some(epoch);
-                state.store.append(excerpt.entries)
+                state.matched_epoch = Some(epoch);
+                state.store.append(segment.entries)
             }
             // A copy that was sent twice, or was overtaken, must not take back what came after it.
-            None if state.matched != Some(epoch) => {
+            None if state.matched_epoch != Some(epoch) => {
                 tracing::info!(
                     "discards its log of {} commands and copies the log of {} ({} commands)",
                     end.offset,
-                    excerpt.reign.primary,
-                    excerpt.entries.len()
+                    segment.reign.primary,
+                    segment.entries.len()
                 );
-                state.matched = Some(epoch);
-                state.store.replace(excerpt.entries)
+                state.matched_epoch = Some(epoch);
+                state.store.replace(segment.entries)
             }
             _ => Ok(()),
         }

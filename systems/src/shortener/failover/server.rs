@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use serde::{Deserialize, Serialize};
 use tokio::sync::Notify;
 
-use super::store::{End, Store};
+use super::store::{LogPosition, Store};
 use super::{Reign, Reply, Variant};
 use crate::annotations::Role;
 use crate::node::disk::DiskError;
@@ -18,24 +18,24 @@ use crate::node::{Node, NodeError};
 /// A node's Redis; clones are the same.
 #[derive(Clone)]
 pub(super) struct Server {
-    pub(super) me: Arc<str>,
+    pub(super) node_id: Arc<str>,
     pub(super) peers: Vec<Arc<str>>,
     pub(super) majority: usize,
     pub(super) variant: Variant,
     monitor: InvariantMonitor,
     state: Arc<Mutex<State>>,
     /// Something durable was added to the log, a replica acknowledged, or another reign began.
-    pub(super) news: Arc<Notify>,
+    pub(super) state_changed: Arc<Notify>,
 }
 
 pub(super) struct State {
     pub(super) store: Store,
-    pub(super) memory: Memory,
-    remembered: Journal<Memory>,
+    pub(super) persistent: Memory,
+    persistent_journal: Journal<Memory>,
     /// Where each replica's log ends, as far as the primary knows.
-    pub(super) replicas: BTreeMap<Arc<str>, End>,
+    pub(super) replicas: BTreeMap<Arc<str>, LogPosition>,
     /// The epoch whose primary's log this one is known to be a beginning of.
-    pub(super) matched: Option<u64>,
+    pub(super) matched_epoch: Option<u64>,
     /// A primary of a higher epoch that this one, a primary too, does not give way to before their logs were compared.
     rival: Option<Reign>,
 }
@@ -50,9 +50,9 @@ pub(super) struct Memory {
 
 impl State {
     /// Durable when it returns.
-    fn remember(&self) {
-        if let Err(error) = self.remembered.rewrite([&self.memory]) {
-            tracing::error!("could not save {:?}, so it will be lost at the next restart: {error}", self.memory);
+    fn persist(&self) {
+        if let Err(error) = self.persistent_journal.rewrite([&self.persistent]) {
+            tracing::error!("could not save {:?}, so it will be lost at the next restart: {error}", self.persistent);
         }
     }
 }
@@ -60,27 +60,27 @@ impl State {
 impl Server {
     /// Loads what the node's disk holds; an empty disk is that of a node whose cluster has just begun.
     pub(super) async fn load(node: &Node, variant: Variant) -> Result<Server, NodeError> {
-        let (remembered, memories) = Journal::open(&node.disk, "sentinel")?;
-        let first = node.everyone().swap_remove(0);
-        let beginning = Memory { reign: Reign { epoch: 0, primary: first, settled: false }, voted: 0 };
+        let (persistent_journal, saved_states) = Journal::open(&node.disk, "sentinel")?;
+        let first_node = node.all_nodes().swap_remove(0);
+        let initial_state = Memory { reign: Reign { epoch: 0, primary: first_node, settled: false }, voted: 0 };
         let state = State {
-            store: Store::load(&node.disk).await?.shown_on(StateLog::new(&node.id, &node.board)),
-            memory: memories.into_iter().next_back().unwrap_or(beginning),
-            remembered,
+            store: Store::load(&node.disk).await?.with_state_log(StateLog::new(&node.id, &node.board)),
+            persistent: saved_states.into_iter().next_back().unwrap_or(initial_state),
+            persistent_journal,
             replicas: BTreeMap::new(),
-            matched: None,
+            matched_epoch: None,
             rival: None,
         };
         let server = Server {
-            me: node.id.clone(),
+            node_id: node.id.clone(),
             peers: node.peers.clone(),
             majority: node.majority(),
             variant,
             monitor: node.board.clone(),
             state: Arc::new(Mutex::new(state)),
-            news: Arc::default(),
+            state_changed: Arc::default(),
         };
-        server.publish();
+        server.publish_role();
         Ok(server)
     }
 
@@ -89,42 +89,42 @@ impl Server {
     }
 
     /// Whom this node follows, itself if it is the primary.
-    pub(super) fn reign(&self) -> Reign {
-        self.state().memory.reign.clone()
+    pub(super) fn leadership(&self) -> Reign {
+        self.state().persistent.reign.clone()
     }
 
     /// Where this node's log ends.
-    pub(super) fn end(&self) -> End {
+    pub(super) fn log_end(&self) -> LogPosition {
         self.state().store.end()
     }
 
     /// Both, as a reply.
-    pub(super) fn whereabouts(&self) -> Reply {
-        Reply::At(self.reign(), self.end())
+    pub(super) fn status_reply(&self) -> Reply {
+        Reply::At(self.leadership(), self.log_end())
     }
 
     /// Makes the log durable as it is now; returns its end.
-    pub(super) async fn settle(&self) -> Result<End, DiskError> {
+    pub(super) async fn sync_log(&self) -> Result<LogPosition, DiskError> {
         let (journal, end) = {
             let state = self.state();
             (state.store.journal(), state.store.end())
         };
         journal.sync().await?;
-        self.state().store.written(end);
-        self.news.notify_waiters();
+        self.state().store.mark_durable(end);
+        self.state_changed.notify_waiters();
         Ok(end)
     }
 
-    fn publish(&self) {
-        let reign = self.reign();
-        let term = Some(("epoch", reign.epoch));
-        if reign.primary == self.me {
-            self.monitor.lead(&self.me, reign.epoch);
-            self.monitor.report_role(&self.me, Role { name: "primary".into(), is_leader: true, term });
+    fn publish_role(&self) {
+        let leadership = self.leadership();
+        let term = Some(("epoch", leadership.epoch));
+        if leadership.primary == self.node_id {
+            self.monitor.record_leader(&self.node_id, leadership.epoch);
+            self.monitor.report_role(&self.node_id, Role { name: "primary".into(), is_leader: true, term });
         } else {
-            self.monitor.follow(&self.me);
-            let name = format!("replica of {}", reign.primary);
-            self.monitor.report_role(&self.me, Role { name, is_leader: false, term });
+            self.monitor.record_follower(&self.node_id);
+            let name = format!("replica of {}", leadership.primary);
+            self.monitor.report_role(&self.node_id, Role { name, is_leader: false, term });
         }
     }
 }
@@ -132,42 +132,42 @@ impl Server {
 /// Reigns.
 impl Server {
     /// Hears of a reign: a higher epoch is followed, unless a primary contests it.
-    pub(super) fn learn(&self, reign: Reign) {
+    pub(super) fn observe_leadership(&self, leadership: Reign) {
         let contested = {
             let mut state = self.state();
-            let present = &state.memory.reign;
+            let current = &state.persistent.reign;
             // Deliberate bug in `redis-wait-longest`.
-            let contested = self.variant.contests
-                && present.primary == self.me
-                && reign.primary != self.me
-                && present.epoch < reign.epoch
-                && !reign.settled;
+            let contested = self.variant.longest_log_wins
+                && current.primary == self.node_id
+                && leadership.primary != self.node_id
+                && current.epoch < leadership.epoch
+                && !leadership.settled;
             if contested {
-                state.rival = Some(reign.clone());
+                state.rival = Some(leadership.clone());
             }
             contested
         };
         if !contested {
-            self.follow(reign);
+            self.follow(leadership);
         }
     }
 
     /// Follows a reign of a higher epoch than the present one.
-    pub(super) fn follow(&self, reign: Reign) {
+    pub(super) fn follow(&self, leadership: Reign) {
         {
             let mut state = self.state();
-            if reign.epoch <= state.memory.reign.epoch {
+            if leadership.epoch <= state.persistent.reign.epoch {
                 return;
             }
-            tracing::info!("recognizes {} as the primary for epoch {}", reign.primary, reign.epoch);
-            state.memory.voted = state.memory.voted.max(reign.epoch);
-            state.memory.reign = reign;
-            state.remember();
+            tracing::info!("recognizes {} as the primary for epoch {}", leadership.primary, leadership.epoch);
+            state.persistent.voted = state.persistent.voted.max(leadership.epoch);
+            state.persistent.reign = leadership;
+            state.persist();
             state.replicas.clear();
             state.rival = None;
         }
-        self.publish();
-        self.news.notify_waiters();
+        self.publish_role();
+        self.state_changed.notify_waiters();
     }
 
     /// Whether this node met a primary that it does not give way to.
@@ -178,20 +178,20 @@ impl Server {
     /// Votes for whoever asks first in an epoch; durable when it returns.
     pub(super) fn vote(&self, epoch: u64) -> bool {
         let mut state = self.state();
-        let grants = epoch > state.memory.voted;
-        if grants {
-            state.memory.voted = epoch;
-            state.remember();
+        let is_granted = epoch > state.persistent.voted;
+        if is_granted {
+            state.persistent.voted = epoch;
+            state.persist();
         }
-        grants
+        is_granted
     }
 
     /// A new epoch, in which this node has voted for itself.
-    pub(super) fn candidacy(&self) -> u64 {
+    pub(super) fn start_election(&self) -> u64 {
         let mut state = self.state();
-        let heard_of = state.rival.as_ref().map_or(0, |rival| rival.epoch);
-        state.memory.voted = state.memory.voted.max(heard_of) + 1;
-        state.remember();
-        state.memory.voted
+        let rival_epoch = state.rival.as_ref().map_or(0, |rival| rival.epoch);
+        state.persistent.voted = state.persistent.voted.max(rival_epoch) + 1;
+        state.persist();
+        state.persistent.voted
     }
 }

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::operation::{Operation, Outcome};
 use crate::node::disk::{Disk, DiskError};
-use crate::node::journal::{BadJournal, Journal};
+use crate::node::journal::{Journal, JournalError};
 use crate::node::monitor::states::StateLog;
 use crate::redis::{Engine, Session, take_request};
 
@@ -22,7 +22,7 @@ pub(super) struct Entry {
 
 /// Where a log ends: how many entries it has, and the epoch of the last.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(super) struct End {
+pub(super) struct LogPosition {
     pub(super) offset: usize,
     pub(super) epoch: u64,
 }
@@ -33,46 +33,46 @@ pub(super) struct Store {
     log: Vec<Entry>,
     journal: Journal<Entry>,
     /// How many entries are known to be on the disk.
-    durable: usize,
+    durable_len: usize,
     states: StateLog,
 }
 
 impl Store {
     /// Loads what the disk holds.
-    pub(super) async fn load(disk: &Disk) -> Result<Store, BadJournal> {
+    pub(super) async fn load(disk: &Disk) -> Result<Store, JournalError> {
         let (journal, log) = Journal::open(disk, "replicated.aof")?;
         journal.sync().await?;
-        Ok(Store { engine: replayed(&log), durable: log.len(), log, journal, states: StateLog::default() })
+        Ok(Store { engine: replay(&log), durable_len: log.len(), log, journal, states: StateLog::default() })
     }
 
     /// The same store, which says there what its keys hold.
-    pub(super) fn shown_on(self, states: StateLog) -> Store {
+    pub(super) fn with_state_log(self, states: StateLog) -> Store {
         let store = Store { states, ..self };
-        store.show_all();
+        store.publish_all();
         store
     }
 
-    fn show_all(&self) {
-        for (key, value) in self.engine.all() {
-            self.states.holds(&key, value);
+    fn publish_all(&self) {
+        for (key, value) in self.engine.describe_all_keys() {
+            self.states.record_value(&key, value);
         }
     }
 
-    pub(super) fn end(&self) -> End {
+    pub(super) fn end(&self) -> LogPosition {
         self.end_at(self.log.len())
     }
 
-    fn end_at(&self, offset: usize) -> End {
+    fn end_at(&self, offset: usize) -> LogPosition {
         let last = self.log[..offset].last();
-        End { offset, epoch: last.map_or(0, |entry| entry.epoch) }
+        LogPosition { offset, epoch: last.map_or(0, |entry| entry.epoch) }
     }
 
     /// Whether a log that ends there is the beginning of this one.
-    pub(super) fn has(&self, end: End) -> bool {
+    pub(super) fn has_prefix(&self, end: LogPosition) -> bool {
         end.offset <= self.log.len() && self.end_at(end.offset) == end
     }
 
-    /// Executes an operation as the primary of `epoch`; what it wrote is durable after [`Store::written`].
+    /// Executes an operation as the primary of `epoch`; what it wrote is durable after [`Store::mark_durable`].
     pub(super) fn execute(&mut self, operation: &Operation, epoch: u64) -> Result<Outcome, DiskError> {
         let (outcome, record) = operation.execute(&mut self.engine);
         if !record.is_empty() {
@@ -92,39 +92,39 @@ impl Store {
     }
 
     fn push(&mut self, entry: Entry) -> Result<(), DiskError> {
-        for (key, value) in self.engine.named_by(entry.record.as_bytes()) {
-            self.states.holds(&key, value);
+        for (key, value) in self.engine.describe_keys_in_log(entry.record.as_bytes()) {
+            self.states.record_value(&key, value);
         }
-        let appended = self.journal.append(&entry);
+        let result = self.journal.append(&entry);
         self.log.push(entry);
-        appended
+        result
     }
 
     /// Puts a primary's whole log in the place of this one, durably.
     pub(super) fn replace(&mut self, entries: Vec<Entry>) -> Result<(), DiskError> {
         self.journal.rewrite(&entries)?;
-        let before = std::mem::replace(&mut self.engine, replayed(&entries));
-        for (key, _) in before.all() {
-            self.states.holds(&key, None);
+        let old_engine = std::mem::replace(&mut self.engine, replay(&entries));
+        for (key, _) in old_engine.describe_all_keys() {
+            self.states.record_value(&key, None);
         }
-        self.show_all();
-        self.durable = entries.len();
+        self.publish_all();
+        self.durable_len = entries.len();
         self.log = entries;
         Ok(())
     }
 
     /// The durable entries after `end`; all of them if this log never was there.
-    pub(super) fn after(&self, end: End) -> (Option<End>, Vec<Entry>) {
-        if self.has(end) {
-            (Some(end), self.log[end.offset.min(self.durable)..self.durable].to_vec())
+    pub(super) fn entries_after(&self, end: LogPosition) -> (Option<LogPosition>, Vec<Entry>) {
+        if self.has_prefix(end) {
+            (Some(end), self.log[end.offset.min(self.durable_len)..self.durable_len].to_vec())
         } else {
-            (None, self.log[..self.durable].to_vec())
+            (None, self.log[..self.durable_len].to_vec())
         }
     }
 
     /// The durable part's end.
-    pub(super) fn durable_end(&self) -> End {
-        self.end_at(self.durable)
+    pub(super) fn durable_end(&self) -> LogPosition {
+        self.end_at(self.durable_len)
     }
 
     /// What to sync so that everything up to now is durable.
@@ -133,14 +133,14 @@ impl Store {
     }
 
     /// Everything up to `end` is on the disk.
-    pub(super) fn written(&mut self, end: End) {
-        if self.has(end) {
-            self.durable = self.durable.max(end.offset);
+    pub(super) fn mark_durable(&mut self, end: LogPosition) {
+        if self.has_prefix(end) {
+            self.durable_len = self.durable_len.max(end.offset);
         }
     }
 }
 
-fn replayed(log: &[Entry]) -> Engine {
+fn replay(log: &[Entry]) -> Engine {
     let mut engine = Engine::default();
     for entry in log {
         apply(&mut engine, entry);

@@ -4,22 +4,22 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::hints::Hints;
-use super::replica::{LINK, Replica};
-use super::{HandOff, Reply, Request};
-use crate::net::peers::{Peers, ask_each};
+use super::replica::{LINK_VERSION_LABEL, Replica};
+use super::{HandoffPolicy, Reply, Request};
+use crate::net::peers::{Peers, request_all};
 use crate::node::monitor::InvariantMonitor;
 use crate::node::{Node, spawn};
 
 /// How long a replica may take. A client waits a second for an answer, and a create needs two rounds.
-const DEADLINE: Duration = Duration::from_millis(250);
+const REPLICA_TIMEOUT: Duration = Duration::from_millis(250);
 
 /// How often a node tries to hand off what it keeps for others.
-const HAND_OFF: Duration = Duration::from_millis(100);
+const HANDOFF_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Fewer replicas than needed replied in time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{replied} of {needed} replicas replied")]
-pub(super) struct TooFew {
+pub(super) struct NoQuorumError {
     replied: usize,
     needed: usize,
 }
@@ -27,8 +27,8 @@ pub(super) struct TooFew {
 /// A node as the one who asks the replicas, its own among them; clones are the same.
 #[derive(Clone)]
 pub(super) struct Coordinator {
-    me: Arc<str>,
-    everyone: Vec<Arc<str>>,
+    node_id: Arc<str>,
+    all_nodes: Vec<Arc<str>>,
     peers: Peers<Request, Reply>,
     replica: Replica,
     hints: Option<Hints>,
@@ -43,65 +43,70 @@ impl Coordinator {
         replica: Replica,
         hints: Option<Hints>,
     ) -> Coordinator {
-        let (me, monitor) = (node.id.clone(), node.board.clone());
-        Coordinator { me, everyone: node.everyone(), peers, replica, hints, monitor }
+        let (node_id, monitor) = (node.id.clone(), node.board.clone());
+        Coordinator { node_id, all_nodes: node.all_nodes(), peers, replica, hints, monitor }
     }
 
     /// How many replicas there are.
-    pub(super) fn replicas(&self) -> usize {
-        self.everyone.len()
+    pub(super) fn replica_count(&self) -> usize {
+        self.all_nodes.len()
     }
 
     /// Sends `request` to all replicas; returns the first `needed` replies. The others get the request all the same.
-    pub(super) async fn gather(&self, request: &Request, needed: usize) -> Result<Vec<Reply>, TooFew> {
-        let mut coming = ask_each(&self.everyone, |owner| {
+    pub(super) async fn gather(&self, request: &Request, needed: usize) -> Result<Vec<Reply>, NoQuorumError> {
+        let mut reply_rx = request_all(&self.all_nodes, |owner| {
             let (coordinator, request) = (self.clone(), request.clone());
-            async move { coordinator.reply_of(&owner, request).await }
+            async move { coordinator.call_replica(&owner, request).await }
         });
         let mut replies = Vec::new();
         while replies.len() < needed {
-            let reply = coming.recv().await;
-            replies.push(reply.ok_or(TooFew { replied: replies.len(), needed })?);
+            let reply = reply_rx.recv().await;
+            replies.push(reply.ok_or(NoQuorumError { replied: replies.len(), needed })?);
         }
         Ok(replies)
     }
 
     /// The reply of a replica, or of this node in its place; `None` if there is none.
-    async fn reply_of(&self, owner: &Arc<str>, request: Request) -> Option<Reply> {
-        let reply = if *owner == self.me {
-            Some(self.replica.answer(request.clone()).await)
+    async fn call_replica(&self, owner: &Arc<str>, request: Request) -> Option<Reply> {
+        let reply = if *owner == self.node_id {
+            Some(self.replica.handle_request(request.clone()).await)
         } else {
-            self.peers.ask(owner, request.clone(), DEADLINE).await.ok()
+            self.peers.request(owner, request.clone(), REPLICA_TIMEOUT).await.ok()
         };
         if let (Request::Store(records), Some(Reply::Stored)) = (&request, &reply) {
             for record in records {
-                self.monitor.rely(owner, LINK, &record.code, (record.held.version.time, 0));
+                self.monitor.record_acknowledged(
+                    owner,
+                    LINK_VERSION_LABEL,
+                    &record.code,
+                    (record.held.version.time, 0),
+                );
             }
         }
         match (reply, &self.hints) {
             // Deliberate bug in `quorum-sloppy`.
-            (Some(Reply::Failed) | None, Some(hints)) => hints.stand_in(owner, request).await,
+            (Some(Reply::Failed) | None, Some(hints)) => hints.reply_on_behalf_of(owner, request).await,
             (Some(Reply::Failed), None) => None,
             (reply, _) => reply,
         }
     }
 
     /// From now on, whatever this node keeps for others is sent to them.
-    pub(super) fn hand_off_for_ever(&self, hand_off: HandOff) {
+    pub(super) fn start_handoff(&self, policy: HandoffPolicy) {
         let Some(hints) = &self.hints else { return };
-        for owner in self.everyone.iter().filter(|owner| **owner != self.me) {
+        for owner in self.all_nodes.iter().filter(|owner| **owner != self.node_id) {
             let (peers, hints, owner) = (self.peers.clone(), hints.clone(), owner.clone());
             spawn(async move {
                 loop {
-                    tokio::time::sleep(HAND_OFF).await;
-                    let kept = hints.kept_for(&owner);
-                    if kept.is_empty() {
+                    tokio::time::sleep(HANDOFF_INTERVAL).await;
+                    let pending_hints = hints.pending_for(&owner);
+                    if pending_hints.is_empty() {
                         continue;
                     }
-                    let stored = peers.ask(&owner, Request::Store(kept.clone()), DEADLINE).await;
+                    let reply = peers.request(&owner, Request::Store(pending_hints.clone()), REPLICA_TIMEOUT).await;
                     // Deliberate bug in `quorum-sloppy-forgetful`.
-                    if matches!(stored, Ok(Reply::Stored)) || hand_off == HandOff::Once {
-                        hints.handed_off(&owner, kept);
+                    if matches!(reply, Ok(Reply::Stored)) || policy == HandoffPolicy::Once {
+                        hints.mark_delivered(&owner, pending_hints);
                     }
                 }
             });

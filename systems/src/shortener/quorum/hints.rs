@@ -13,7 +13,7 @@ use super::version::Versioned;
 use super::{Reply, Request};
 use crate::node::Node;
 use crate::node::fail_stop::FailStop;
-use crate::node::journal::{BadJournal, Journal};
+use crate::node::journal::{Journal, JournalError};
 
 /// What happens to a hint.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -23,8 +23,8 @@ enum Event {
 }
 
 impl Event {
-    fn kept(owner: &Arc<str>, code: &str, held: &Versioned) -> Event {
-        Event::Kept { owner: owner.clone(), record: Record { code: code.to_owned(), held: held.clone() } }
+    fn hint_stored(owner: &Arc<str>, code: &str, value: &Versioned) -> Event {
+        Event::Kept { owner: owner.clone(), record: Record { code: code.to_owned(), held: value.clone() } }
     }
 }
 
@@ -32,48 +32,49 @@ impl Event {
 #[derive(Clone)]
 pub(super) struct Hints {
     journal: Journal<Event>,
-    kept: Arc<Mutex<Kept>>,
+    pending: Arc<Mutex<HintMap>>,
     fail_stop: FailStop,
 }
 
 /// By owner and code: the highest version that is kept.
-type Kept = BTreeMap<(Arc<str>, String), Versioned>;
+type HintMap = BTreeMap<(Arc<str>, String), Versioned>;
 
 impl Hints {
     /// Reads what the node kept in its former incarnations. What it holds itself is kept for everybody once more: a crash may
     /// have cut short the hand-out of any of it, and nobody else might ever be told.
-    pub(super) fn open(node: &Node, replica: &Replica, fail_stop: FailStop) -> Result<Hints, BadJournal> {
+    pub(super) fn open(node: &Node, replica: &Replica, fail_stop: FailStop) -> Result<Hints, JournalError> {
         let (journal, events) = Journal::open(&node.disk, "hints")?;
-        let mut kept = Kept::new();
+        let mut pending = HintMap::new();
         for event in events {
             match event {
-                Event::Kept { owner, record } => keep(&mut kept, owner, record),
-                Event::HandedOff { owner, record } => forget(&mut kept, &owner, &record),
+                Event::Kept { owner, record } => insert_hint(&mut pending, owner, record),
+                Event::HandedOff { owner, record } => remove_hint(&mut pending, &owner, &record),
             }
         }
         // What a former incarnation left in the page cache is made durable before anybody is shown it.
-        let events: Vec<Event> = kept.iter().map(|((owner, code), held)| Event::kept(owner, code, held)).collect();
+        let events: Vec<Event> =
+            pending.iter().map(|((owner, code), value)| Event::hint_stored(owner, code, value)).collect();
         journal.rewrite(&events)?;
         for peer in &node.peers {
             for record in replica.records() {
-                keep(&mut kept, peer.clone(), record);
+                insert_hint(&mut pending, peer.clone(), record);
             }
         }
-        Ok(Hints { journal, kept: Arc::new(Mutex::new(kept)), fail_stop })
+        Ok(Hints { journal, pending: Arc::new(Mutex::new(pending)), fail_stop })
     }
 
     /// Replies in the place of `owner`; `None` if the disk refuses.
-    pub(super) async fn stand_in(&self, owner: &Arc<str>, request: Request) -> Option<Reply> {
+    pub(super) async fn reply_on_behalf_of(&self, owner: &Arc<str>, request: Request) -> Option<Reply> {
         match request {
-            Request::Query(code) => Some(Reply::Held(self.kept().get(&(owner.clone(), code)).cloned())),
+            Request::Query(code) => Some(Reply::Held(self.pending().get(&(owner.clone(), code)).cloned())),
             Request::Store(records) => {
                 for record in &records {
                     self.journal.append(&Event::Kept { owner: owner.clone(), record: record.clone() }).ok()?;
                 }
-                self.fail_stop.checked(self.journal.sync().await).await;
-                let mut kept = self.kept();
+                self.fail_stop.unwrap_or_halt(self.journal.sync().await).await;
+                let mut pending = self.pending();
                 for record in records {
-                    keep(&mut kept, owner.clone(), record);
+                    insert_hint(&mut pending, owner.clone(), record);
                 }
                 Some(Reply::Stored)
             }
@@ -81,39 +82,40 @@ impl Hints {
     }
 
     /// All that is kept for `owner`.
-    pub(super) fn kept_for(&self, owner: &Arc<str>) -> Vec<Record> {
-        let kept = self.kept();
-        let theirs = kept.range((owner.clone(), String::new())..).take_while(|((of, _), _)| of == owner);
-        theirs.map(|((_, code), held)| Record { code: code.clone(), held: held.clone() }).collect()
+    pub(super) fn pending_for(&self, owner: &Arc<str>) -> Vec<Record> {
+        let pending = self.pending();
+        let owner_hints =
+            pending.range((owner.clone(), String::new())..).take_while(|((hint_owner, _), _)| hint_owner == owner);
+        owner_hints.map(|((_, code), value)| Record { code: code.clone(), held: value.clone() }).collect()
     }
 
     /// `owner` has these. Nothing is lost if that is forgotten: it would only be handed off again.
-    pub(super) fn handed_off(&self, owner: &Arc<str>, records: Vec<Record>) {
-        let mut kept = self.kept();
+    pub(super) fn mark_delivered(&self, owner: &Arc<str>, records: Vec<Record>) {
+        let mut pending = self.pending();
         for record in records {
-            forget(&mut kept, owner, &record);
+            remove_hint(&mut pending, owner, &record);
             if let Err(error) = self.journal.append(&Event::HandedOff { owner: owner.clone(), record }) {
                 tracing::warn!("could not record a completed handoff, so the hint will be sent again: {error}");
             }
         }
     }
 
-    fn kept(&self) -> MutexGuard<'_, Kept> {
-        self.kept.lock().expect("the mutex is not poisoned")
+    fn pending(&self) -> MutexGuard<'_, HintMap> {
+        self.pending.lock().expect("the mutex is not poisoned")
     }
 }
 
-fn keep(kept: &mut Kept, owner: Arc<str>, record: Record) {
-    let present = kept.entry((owner, record.code)).or_insert_with(|| record.held.clone());
-    if present.version < record.held.version {
-        *present = record.held;
+fn insert_hint(pending: &mut HintMap, owner: Arc<str>, record: Record) {
+    let existing = pending.entry((owner, record.code)).or_insert_with(|| record.held.clone());
+    if existing.version < record.held.version {
+        *existing = record.held;
     }
 }
 
 /// Forgets a hint, unless a newer version was kept in the meantime.
-fn forget(kept: &mut Kept, owner: &Arc<str>, record: &Record) {
-    let place = (owner.clone(), record.code.clone());
-    if kept.get(&place).is_some_and(|present| present.version <= record.held.version) {
-        kept.remove(&place);
+fn remove_hint(pending: &mut HintMap, owner: &Arc<str>, record: &Record) {
+    let key = (owner.clone(), record.code.clone());
+    if pending.get(&key).is_some_and(|existing| existing.version <= record.held.version) {
+        pending.remove(&key);
     }
 }

@@ -32,19 +32,19 @@ use async_trait::async_trait;
 use futures::future::try_join;
 use serde::{Deserialize, Serialize};
 
-use super::{Answer, Links, Target, Unavailable, api};
+use super::{Links, Target, Unavailable, WriteResult, api};
 use crate::net::http;
 use crate::net::peers::{self, Peers};
 use crate::node::fail_stop::FailStop;
 use crate::node::monitor::states::StateLog;
 use crate::node::{Node, NodeFuture, majority};
-use crate::system::story::Story;
+use crate::system::description::SystemDescription;
 use crate::system::{Claim, Level, MINIMUM, Offer, System};
-use coordinator::{Coordinator, TooFew};
+use coordinator::{Coordinator, NoQuorumError};
 use hints::Hints;
 use register::Register;
 use replica::{Record, Replica};
-use version::{Source, Versioned, Writer};
+use version::{VersionGenerator, VersionSource, Versioned};
 
 /// The system: linearizable, for links that are read and blindly re-targeted.
 pub const QUORUM: System = System {
@@ -57,7 +57,7 @@ pub const QUORUM: System = System {
     redis: None,
     leads: false,
     claims: &[Claim { level: Level::Linearizable, under: MINIMUM, weakened: false }],
-    story: Story {
+    story: SystemDescription {
         mechanism: "Every node stores a versioned replica of every link. A write reads the highest version from a \
                     majority, then stores a higher version on a majority. A read takes the highest version from a \
                     majority and makes sure that a majority stores it before responding (read repair). Any two \
@@ -71,22 +71,22 @@ pub const QUORUM: System = System {
 #[derive(Clone, Copy, Debug)]
 struct Variant {
     /// How many of n replicas a read, or the first phase of a write, awaits.
-    reads: fn(usize) -> usize,
+    read_quorum: fn(usize) -> usize,
     /// How many of n replicas a write awaits.
-    writes: fn(usize) -> usize,
+    write_quorum: fn(usize) -> usize,
     /// Whether a read makes sure that the next one sees no less.
     write_back: bool,
     /// Where versions come from.
-    versions: Source,
+    version_source: VersionSource,
     /// Whether a replica has on its disk what it says that it stored.
-    sync_first: bool,
+    sync_before_ack: bool,
     /// Whether a node stands in for replicas that it can't reach, and how it hands over what it kept for them.
-    stand_in: Option<HandOff>,
+    hinted_handoff: Option<HandoffPolicy>,
 }
 
 /// How a node hands over what it kept for another.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum HandOff {
+enum HandoffPolicy {
     /// It tries until the other has it.
     UntilStored,
     /// It tries once.
@@ -95,12 +95,12 @@ enum HandOff {
 
 /// The algorithm as published.
 const ABD: Variant = Variant {
-    reads: majority,
-    writes: majority,
+    read_quorum: majority,
+    write_quorum: majority,
     write_back: true,
-    versions: Source::Counter,
-    sync_first: true,
-    stand_in: None,
+    version_source: VersionSource::Counter,
+    sync_before_ack: true,
+    hinted_handoff: None,
 };
 
 /// What a replica is asked.
@@ -125,40 +125,42 @@ enum Reply {
 
 fn start(node: Node, variant: Variant) -> NodeFuture {
     Box::pin(async move {
-        let writer = Writer::begin_incarnation(&node, variant.versions).await?;
+        let writer = VersionGenerator::begin_incarnation(&node, variant.version_source).await?;
         let fail_stop = FailStop::new();
         let states = StateLog::new(&node.id, &node.board);
-        let replica = Replica::open(&node.disk, variant.sync_first, fail_stop.clone())?.shown_on(states);
-        node.board.recover(&node.id, replica::LINK, |code| replica.time_of(code).map(|time| (time, 0)));
-        let stands_in = variant.stand_in.is_some();
-        let hints = if stands_in { Some(Hints::open(&node, &replica, fail_stop.clone())?) } else { None };
-        let coordinator = Coordinator::new(&node, Peers::of(&node), replica.clone(), hints);
-        if let Some(hand_off) = variant.stand_in {
-            coordinator.hand_off_for_ever(hand_off);
+        let replica = Replica::open(&node.disk, variant.sync_before_ack, fail_stop.clone())?.with_state_log(states);
+        node.board.check_recovered(&node.id, replica::LINK_VERSION_LABEL, |code| {
+            replica.version_time(code).map(|time| (time, 0))
+        });
+        let uses_hints = variant.hinted_handoff.is_some();
+        let hints = if uses_hints { Some(Hints::open(&node, &replica, fail_stop.clone())?) } else { None };
+        let coordinator = Coordinator::new(&node, Peers::new(&node), replica.clone(), hints);
+        if let Some(policy) = variant.hinted_handoff {
+            coordinator.start_handoff(policy);
         }
-        let serving = peers::serve(&node, move |_, request| {
+        let peer_server = peers::serve(&node, move |_, request| {
             let replica = replica.clone();
-            async move { replica.answer(request).await }
+            async move { replica.handle_request(request).await }
         });
         let links = Register::new(coordinator, writer, variant);
-        let answering = http::serve(&node.net, api::router(links));
-        fail_stop.guard(async { try_join(serving, answering).await.map(|_| ()) }).await
+        let http_server = http::serve(&node.net, api::router(links));
+        fail_stop.guard(async { try_join(peer_server, http_server).await.map(|_| ()) }).await
     })
 }
 
 #[async_trait]
 impl Links for Register {
-    async fn create(&self, code: &str, url: &str) -> Result<Answer, Unavailable> {
+    async fn create(&self, code: &str, url: &str) -> Result<WriteResult, Unavailable> {
         match self.read(code).await.map_err(no_effect)? {
-            Some(current) if current.url == url => Ok(Answer::Done),
-            Some(current) => Ok(Answer::Refused(Some(current.url))),
-            None => self.write(code, url, None).await.map(|()| Answer::Done).map_err(may_take_effect),
+            Some(current) if current.url == url => Ok(WriteResult::Done),
+            Some(current) => Ok(WriteResult::Refused(Some(current.url))),
+            None => self.write(code, url, None).await.map(|()| WriteResult::Done).map_err(may_take_effect),
         }
     }
 
     async fn follow(&self, code: &str) -> Result<Option<Target>, Unavailable> {
-        let held = self.read(code).await.map_err(no_effect)?;
-        Ok(held.map(|held| held.url.into()))
+        let value = self.read(code).await.map_err(no_effect)?;
+        Ok(value.map(|value| value.url.into()))
     }
 
     /// Nothing is counted here.
@@ -166,18 +168,18 @@ impl Links for Register {
         self.follow(code).await
     }
 
-    async fn retarget(&self, code: &str, url: &str) -> Result<Answer, Unavailable> {
-        let Some(seen) = self.query(code).await.map_err(no_effect)?.highest else { return Ok(Answer::Absent) };
-        self.write(code, url, Some(&seen.version)).await.map(|()| Answer::Done).map_err(may_take_effect)
+    async fn retarget(&self, code: &str, url: &str) -> Result<WriteResult, Unavailable> {
+        let Some(latest) = self.query(code).await.map_err(no_effect)?.highest else { return Ok(WriteResult::Absent) };
+        self.write(code, url, Some(&latest.version)).await.map(|()| WriteResult::Done).map_err(may_take_effect)
     }
 }
 
 /// A quorum that was refused before anything new was stored. What a read writes back was written by somebody else.
-fn no_effect(refused: TooFew) -> Unavailable {
-    Unavailable::NoEffect(refused.to_string())
+fn no_effect(error: NoQuorumError) -> Unavailable {
+    Unavailable::NoEffect(error.to_string())
 }
 
 /// A value that reached some replicas, or may reach them yet: whoever meets it will write it back.
-fn may_take_effect(refused: TooFew) -> Unavailable {
-    Unavailable::MayTakeEffect(refused.to_string())
+fn may_take_effect(error: NoQuorumError) -> Unavailable {
+    Unavailable::MayTakeEffect(error.to_string())
 }

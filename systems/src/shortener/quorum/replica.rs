@@ -12,11 +12,11 @@ use super::version::Versioned;
 use super::{Reply, Request};
 use crate::node::disk::{Disk, DiskError};
 use crate::node::fail_stop::FailStop;
-use crate::node::journal::{BadJournal, Journal};
+use crate::node::journal::{Journal, JournalError};
 use crate::node::monitor::states::StateLog;
 
 /// What others rely on that a replica has, as the monitor names it.
-pub(super) const LINK: &str = "version of link";
+pub(super) const LINK_VERSION_LABEL: &str = "version of link";
 
 /// A link as a replica stores it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -29,39 +29,39 @@ pub(super) struct Record {
 #[derive(Clone, Debug)]
 pub(super) struct Replica {
     journal: Journal<Record>,
-    held: Arc<Mutex<Held>>,
-    sync_first: bool,
+    links: Arc<Mutex<LinkMap>>,
+    sync_before_ack: bool,
     fail_stop: FailStop,
     states: StateLog,
 }
 
-type Held = BTreeMap<String, Versioned>;
+type LinkMap = BTreeMap<String, Versioned>;
 
 impl Replica {
     /// Reads what the node stored in its former incarnations. What those left in the page cache is made durable with the rest,
     /// one record a link, before anybody is shown it.
-    pub(super) fn open(disk: &Disk, sync_first: bool, fail_stop: FailStop) -> Result<Replica, BadJournal> {
+    pub(super) fn open(disk: &Disk, sync_before_ack: bool, fail_stop: FailStop) -> Result<Replica, JournalError> {
         let (journal, records) = Journal::open(disk, "links")?;
-        let mut held = Held::new();
+        let mut links = LinkMap::new();
         for record in records {
-            take(&mut held, record);
+            insert_if_newer(&mut links, record);
         }
         let states = StateLog::default();
-        let replica = Replica { journal, held: Arc::new(Mutex::new(held)), sync_first, fail_stop, states };
+        let replica = Replica { journal, links: Arc::new(Mutex::new(links)), sync_before_ack, fail_stop, states };
         replica.journal.rewrite(&replica.records())?;
         Ok(replica)
     }
 
     /// The same replica, which says there what it holds.
-    pub(super) fn shown_on(self, states: StateLog) -> Replica {
-        for (code, held) in self.held().iter() {
-            states.holds_version(code, held.to_string(), Some(held.version.time));
+    pub(super) fn with_state_log(self, states: StateLog) -> Replica {
+        for (code, value) in self.held().iter() {
+            states.record_versioned_value(code, value.to_string(), Some(value.version.time));
         }
         Replica { states, ..self }
     }
 
     /// Replies to a request, a peer's or this node's own.
-    pub(super) async fn answer(&self, request: Request) -> Reply {
+    pub(super) async fn handle_request(&self, request: Request) -> Reply {
         match request {
             Request::Query(code) => Reply::Held(self.held().get(&code).cloned()),
             Request::Store(records) => match self.store(records).await {
@@ -75,13 +75,13 @@ impl Replica {
     }
 
     /// The time of the version of a link that it holds.
-    pub(super) fn time_of(&self, code: &str) -> Option<u64> {
-        self.held().get(code).map(|held| held.version.time)
+    pub(super) fn version_time(&self, code: &str) -> Option<u64> {
+        self.held().get(code).map(|value| value.version.time)
     }
 
     /// All links.
     pub(super) fn records(&self) -> Vec<Record> {
-        self.held().iter().map(|(code, held)| Record { code: code.clone(), held: held.clone() }).collect()
+        self.held().iter().map(|(code, value)| Record { code: code.clone(), held: value.clone() }).collect()
     }
 
     /// Stores what is newer than what is held.
@@ -94,29 +94,29 @@ impl Replica {
             self.journal.append(record)?;
         }
         // Deliberate bug in `quorum-no-fsync`.
-        if self.sync_first {
-            self.fail_stop.checked(self.journal.sync().await).await;
+        if self.sync_before_ack {
+            self.fail_stop.unwrap_or_halt(self.journal.sync().await).await;
         }
-        let mut held = self.held();
+        let mut links = self.held();
         for record in records {
-            self.states.holds_version(&record.code, record.held.to_string(), Some(record.held.version.time));
-            take(&mut held, record);
+            self.states.record_versioned_value(&record.code, record.held.to_string(), Some(record.held.version.time));
+            insert_if_newer(&mut links, record);
         }
         Ok(())
     }
 
-    fn held(&self) -> MutexGuard<'_, Held> {
-        self.held.lock().expect("the mutex is not poisoned")
+    fn held(&self) -> MutexGuard<'_, LinkMap> {
+        self.links.lock().expect("the mutex is not poisoned")
     }
 }
 
-fn is_newer(held: &Held, record: &Record) -> bool {
-    held.get(&record.code).is_none_or(|present| present.version < record.held.version)
+fn is_newer(links: &LinkMap, record: &Record) -> bool {
+    links.get(&record.code).is_none_or(|stored| stored.version < record.held.version)
 }
 
 /// The highest version stays, in whatever order they come: that is all that a replica decides.
-fn take(held: &mut Held, record: Record) {
-    if is_newer(held, &record) {
-        held.insert(record.code, record.held);
+fn insert_if_newer(links: &mut LinkMap, record: Record) {
+    if is_newer(links, &record) {
+        links.insert(record.code, record.held);
     }
 }

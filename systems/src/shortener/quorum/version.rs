@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::node::Node;
 use crate::node::clock::Clock;
-use crate::node::journal::BadJournal;
+use crate::node::journal::JournalError;
 
 /// The version of a write. The order of the fields is the order of versions.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -39,42 +39,47 @@ impl fmt::Display for Versioned {
 
 /// Where the time of a version comes from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Source {
+pub(super) enum VersionSource {
     /// A counter that follows what was seen, as Lamport's clocks do.
     Counter,
     /// The wall clock, which nobody promises to be right.
     WallClock,
     /// The counter alone: whoever saw the same makes the same version.
-    Nameless,
+    CounterOnly,
 }
 
 /// Makes the versions of one incarnation of a node; clones share the sequence.
 #[derive(Clone, Debug)]
-pub(super) struct Writer {
+pub(super) struct VersionGenerator {
     id: Arc<str>,
     incarnation: u64,
     sequence: Arc<AtomicU64>,
-    source: Source,
+    source: VersionSource,
     clock: Clock,
 }
 
-impl Writer {
+impl VersionGenerator {
     /// Begins an incarnation of `node`. Its number is durable before the first version carries it: no version is ever used twice.
-    pub(super) async fn begin_incarnation(node: &Node, source: Source) -> Result<Writer, BadJournal> {
+    pub(super) async fn begin_incarnation(
+        node: &Node,
+        source: VersionSource,
+    ) -> Result<VersionGenerator, JournalError> {
         let incarnation = node.begin_incarnation("incarnation").await?;
         let (id, clock) = (node.id.clone(), node.clock.clone());
-        Ok(Writer { id, incarnation, sequence: Arc::default(), source, clock })
+        Ok(VersionGenerator { id, incarnation, sequence: Arc::default(), source, clock })
     }
 
-    /// The version of a new write, by one who saw `seen`.
-    pub(super) fn next(&self, seen: Option<&Version>) -> Version {
+    /// The version of a new write, by one who saw `latest_version`.
+    pub(super) fn next(&self, latest_version: Option<&Version>) -> Version {
         let time = match self.source {
-            Source::Counter | Source::Nameless => seen.map_or(0, |seen| seen.time) + 1,
+            VersionSource::Counter | VersionSource::CounterOnly => {
+                latest_version.map_or(0, |latest_version| latest_version.time) + 1
+            }
             // Deliberate bug in `quorum-lww`.
-            Source::WallClock => u64::try_from(self.clock.now().as_nanos()).unwrap_or(u64::MAX),
+            VersionSource::WallClock => u64::try_from(self.clock.now().as_nanos()).unwrap_or(u64::MAX),
         };
         // Deliberate bug in `quorum-tied`.
-        if self.source == Source::Nameless {
+        if self.source == VersionSource::CounterOnly {
             return Version { time, writer: "".into(), incarnation: 0, sequence: 0 };
         }
         let sequence = self.sequence.fetch_add(1, Ordering::Relaxed);
@@ -86,38 +91,45 @@ impl Writer {
 mod tests {
     use futures::FutureExt;
 
-    use super::{Source, Version, Writer};
+    use super::{Version, VersionGenerator, VersionSource};
     use crate::node::disk::SimulatedDisk;
-    use crate::test_cluster::alone;
+    use crate::test_cluster::standalone_node;
 
     /// The writer of a new incarnation of a node on this disk.
-    fn incarnation(name: &str, disk: &SimulatedDisk) -> Writer {
-        Writer::begin_incarnation(&alone(name, disk), Source::Counter)
+    fn start_incarnation(name: &str, disk: &SimulatedDisk) -> VersionGenerator {
+        VersionGenerator::begin_incarnation(&standalone_node(name, disk), VersionSource::Counter)
             .now_or_never()
             .expect("the simulated disk completes immediately")
             .unwrap()
     }
 
     #[test]
-    fn a_version_is_higher_than_what_was_seen_and_no_two_are_equal() {
-        let (one, other) = (SimulatedDisk::default(), SimulatedDisk::default());
-        let seen = incarnation("n9", &SimulatedDisk::default()).next(None);
-        let mut made: Vec<Version> = Vec::new();
-        for writer in [incarnation("n1", &one), incarnation("n1", &one), incarnation("n2", &other)] {
-            made.extend([writer.next(Some(&seen)), writer.next(Some(&seen)), writer.clone().next(Some(&seen))]);
+    fn new_versions_are_unique_and_exceed_the_observed_version() {
+        let (n1_disk, n2_disk) = (SimulatedDisk::default(), SimulatedDisk::default());
+        let observed_version = start_incarnation("n9", &SimulatedDisk::default()).next(None);
+        let mut versions: Vec<Version> = Vec::new();
+        for writer in
+            [start_incarnation("n1", &n1_disk), start_incarnation("n1", &n1_disk), start_incarnation("n2", &n2_disk)]
+        {
+            versions.extend([
+                writer.next(Some(&observed_version)),
+                writer.next(Some(&observed_version)),
+                writer.clone().next(Some(&observed_version)),
+            ]);
             // What a power loss takes back must not have been used yet.
-            one.lose_unsynced();
-            other.lose_unsynced();
+            n1_disk.lose_unsynced();
+            n2_disk.lose_unsynced();
         }
-        assert!(made.iter().all(|version| *version > seen));
-        for (at, version) in made.iter().enumerate() {
-            assert!(!made[..at].contains(version), "duplicate version {version:?}");
+        assert!(versions.iter().all(|version| *version > observed_version));
+        for (index, version) in versions.iter().enumerate() {
+            assert!(!versions[..index].contains(version), "duplicate version {version:?}");
         }
     }
 
     #[test]
-    fn whoever_saw_more_makes_the_higher_version_whatever_its_name() {
-        let (low, high) = (incarnation("n1", &SimulatedDisk::default()), incarnation("n9", &SimulatedDisk::default()));
+    fn the_counter_takes_precedence_over_the_node_name() {
+        let (low, high) =
+            (start_incarnation("n1", &SimulatedDisk::default()), start_incarnation("n9", &SimulatedDisk::default()));
         let first = high.next(None);
         assert!(low.next(Some(&first)) > first);
     }

@@ -1,15 +1,15 @@
 //! Weakened variants: each leaves one rule of the algorithm out, and claims what it can't hold any more.
 
-use super::version::Source;
-use super::{ABD, HandOff, QUORUM, Variant, start};
+use super::version::VersionSource;
+use super::{ABD, HandoffPolicy, QUORUM, Variant, start};
 use crate::node::majority;
-use crate::system::story::{Failure, LOST_WRITES, OLD_READS, Story};
+use crate::system::description::{Failure, LOST_WRITE_ANOMALIES, STALE_READ_ANOMALIES, SystemDescription};
 use crate::system::{Claim, Level, MINIMUM, System, minimum_without};
 
 /// [`MINIMUM`], for whoever trusts its clock.
-const CLOCKS_RIGHT: &[&str] = &minimum_without("skew");
+const MINIMUM_WITHOUT_SKEW: &[&str] = &minimum_without("skew");
 
-const WEAKENED: &[Claim] = &[Claim { level: Level::Linearizable, under: MINIMUM, weakened: true }];
+const BUGGY_CLAIMS: &[Claim] = &[Claim { level: Level::Linearizable, under: MINIMUM, weakened: true }];
 
 /// Weakened: a read that met a write under way answers it, and the next read may still miss it.
 pub const QUORUM_NO_WRITE_BACK: System = System {
@@ -17,13 +17,13 @@ pub const QUORUM_NO_WRITE_BACK: System = System {
     about: "`quorum` without read repair",
     gives_up: "linearizability: a read can return the old URL after another read has returned the new URL",
     source: "Lamport 1986, \"On interprocess communication\" (regular registers)",
-    claims: WEAKENED,
-    story: Story {
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
         mechanism: "Every node stores a versioned replica of every link. A write reads the highest version from a \
                     majority, then stores a higher version on a majority. A read returns the highest version from a \
                     majority but does not write that version back.",
         failures: &[Failure {
-            anomalies: OLD_READS,
+            anomalies: STALE_READ_ANOMALIES,
             steps: &[
                 "A write has reached only a minority of the replicas. The write is still in progress or has timed \
                  out.",
@@ -45,12 +45,12 @@ pub const QUORUM_WEAK: System = System {
     about: "`quorum`, but reads and writes wait for only one replica (R + W ≤ N)",
     gives_up: "fresh reads: a read can miss any number of acknowledged writes",
     source: "DeCandia et al. 2007 (Dynamo), section 4.5",
-    claims: WEAKENED,
-    story: Story {
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
         mechanism: "Every node stores a versioned replica of every link. A read or write completes as soon as one \
                     replica responds.",
         failures: &[Failure {
-            anomalies: OLD_READS,
+            anomalies: STALE_READ_ANOMALIES,
             steps: &[
                 "A write is acknowledged as soon as one replica has stored it.",
                 "[if partition] The messages to the other replicas are still in flight, or a partition blocks them. \
@@ -63,7 +63,7 @@ pub const QUORUM_WEAK: System = System {
         }],
     },
     // Deliberate bug in `quorum-weak`.
-    start: |node| start(node, Variant { reads: |_| 1, writes: |_| 1, ..ABD }),
+    start: |node| start(node, Variant { read_quorum: |_| 1, write_quorum: |_| 1, ..ABD }),
     ..QUORUM
 };
 
@@ -74,20 +74,20 @@ pub const QUORUM_LWW: System = System {
     gives_up: "acknowledged writes from a node whose clock is behind",
     source: "Kingsbury 2013, \"Call me maybe: Riak\" and \"Cassandra\"",
     claims: &[
-        Claim { level: Level::Linearizable, under: CLOCKS_RIGHT, weakened: false },
+        Claim { level: Level::Linearizable, under: MINIMUM_WITHOUT_SKEW, weakened: false },
         Claim { level: Level::Linearizable, under: MINIMUM, weakened: true },
     ],
-    story: Story {
+    story: SystemDescription {
         mechanism: "Every node stores a replica of every link. Each write has a timestamp from the wall clock of the \
                     node that coordinated it. The highest timestamp wins.",
-        failures: &[CLOCK_AHEAD],
+        failures: &[CLOCK_SKEW_FAILURE],
     },
-    start: |node| start(node, Variant { versions: Source::WallClock, ..ABD }),
+    start: |node| start(node, Variant { version_source: VersionSource::WallClock, ..ABD }),
     ..QUORUM
 };
 
-const CLOCK_AHEAD: Failure = Failure {
-    anomalies: LOST_WRITES,
+const CLOCK_SKEW_FAILURE: Failure = Failure {
+    anomalies: LOST_WRITE_ANOMALIES,
     steps: &[
         "[if skew] The clock of one node is ahead of another node's clock. The first node writes a link with a high \
          timestamp.",
@@ -107,18 +107,18 @@ pub const QUORUM_SLOPPY: System = System {
     gives_up: "fresh reads during a partition; if both sides update the same link, one update is lost",
     source: "DeCandia et al. 2007 (Dynamo), section 4.6; the coordinator stores the hints, as in Cassandra",
     claims: SLOPPY_CLAIMS,
-    story: Story {
+    story: SystemDescription {
         mechanism: "This variant is `quorum` with sloppy quorums. When a replica is unreachable, the coordinating \
                     node stores a hint and counts it toward the quorum. The node delivers the hint when the replica \
                     is reachable again.",
-        failures: &[STOOD_IN],
+        failures: &[SLOPPY_QUORUM_FAILURE],
     },
-    start: |node| start(node, Variant { stand_in: Some(HandOff::UntilStored), ..ABD }),
+    start: |node| start(node, Variant { hinted_handoff: Some(HandoffPolicy::UntilStored), ..ABD }),
     ..QUORUM
 };
 
-const STOOD_IN: Failure = Failure {
-    anomalies: LOST_WRITES,
+const SLOPPY_QUORUM_FAILURE: Failure = Failure {
+    anomalies: LOST_WRITE_ANOMALIES,
     steps: &[
         "[if partition] The network is partitioned. Nodes on each side stand in for the replicas on the other side.",
         "[if partition] One side acknowledges a write that no node on the other side has.",
@@ -135,9 +135,18 @@ pub const QUORUM_SLOPPY_LWW: System = System {
     about: "`quorum-sloppy` with last-write-wins: versions are wall-clock timestamps",
     gives_up: "fresh reads during a partition; only the update with the highest timestamp survives",
     source: "Kingsbury 2013, \"Call me maybe: Riak\"",
-    story: Story { failures: &[CLOCK_AHEAD, STOOD_IN], ..QUORUM_SLOPPY.story },
+    story: SystemDescription { failures: &[CLOCK_SKEW_FAILURE, SLOPPY_QUORUM_FAILURE], ..QUORUM_SLOPPY.story },
     // Deliberate bug in `quorum-sloppy-lww`.
-    start: |node| start(node, Variant { stand_in: Some(HandOff::UntilStored), versions: Source::WallClock, ..ABD }),
+    start: |node| {
+        start(
+            node,
+            Variant {
+                hinted_handoff: Some(HandoffPolicy::UntilStored),
+                version_source: VersionSource::WallClock,
+                ..ABD
+            },
+        )
+    },
     claims: SLOPPY_LWW_CLAIMS,
     ..QUORUM_SLOPPY
 };
@@ -152,7 +161,7 @@ const SLOPPY_CLAIMS: &[Claim] = &[
 const SLOPPY_LWW_CLAIMS: &[Claim] = &[
     Claim { level: Level::Linearizable, under: &["none"], weakened: false },
     Claim { level: Level::Linearizable, under: &["partition"], weakened: true },
-    Claim { level: Level::Eventual, under: CLOCKS_RIGHT, weakened: false },
+    Claim { level: Level::Eventual, under: MINIMUM_WITHOUT_SKEW, weakened: false },
     Claim { level: Level::Eventual, under: MINIMUM, weakened: true },
 ];
 
@@ -162,12 +171,12 @@ pub const QUORUM_OFF_BY_ONE: System = System {
     about: "`quorum`, but the write quorum is one replica too small (R + W = N)",
     gives_up: "fresh reads: a read quorum can miss an acknowledged write",
     source: "Gifford 1979, \"Weighted voting for replicated data\"",
-    claims: WEAKENED,
-    story: Story {
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
         mechanism: "This variant is `quorum`, except that the write quorum is one replica too small to overlap every \
                     read quorum.",
         failures: &[Failure {
-            anomalies: OLD_READS,
+            anomalies: STALE_READ_ANOMALIES,
             steps: &[
                 "A write is acknowledged when only a minority of the replicas has stored it.",
                 "A read queries a majority, and the replicas without the write respond first.",
@@ -179,7 +188,7 @@ pub const QUORUM_OFF_BY_ONE: System = System {
         }],
     },
     // Deliberate bug in `quorum-off-by-one`.
-    start: |node| start(node, Variant { writes: |nodes| (nodes - majority(nodes)).max(1), ..ABD }),
+    start: |node| start(node, Variant { write_quorum: |nodes| (nodes - majority(nodes)).max(1), ..ABD }),
     ..QUORUM
 };
 
@@ -188,12 +197,12 @@ pub const QUORUM_NO_FSYNC: System = System {
     name: "quorum-no-fsync",
     about: "`quorum`, but replicas acknowledge a write before syncing it to disk",
     gives_up: "durability: acknowledged writes are lost when several nodes lose power",
-    claims: WEAKENED,
-    story: Story {
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
         mechanism: "This variant is `quorum`, except that a replica acknowledges a write as soon as the write is in \
                     memory.",
         failures: &[Failure {
-            anomalies: LOST_WRITES,
+            anomalies: LOST_WRITE_ANOMALIES,
             steps: &[
                 "A majority stores a write in memory, and the write is acknowledged.",
                 "[if power-loss] Some of these nodes lose power and restart without the write.",
@@ -204,7 +213,7 @@ pub const QUORUM_NO_FSYNC: System = System {
             cost: "One fsync before every acknowledgment.",
         }],
     },
-    start: |node| start(node, Variant { sync_first: false, ..ABD }),
+    start: |node| start(node, Variant { sync_before_ack: false, ..ABD }),
     ..QUORUM
 };
 
@@ -213,8 +222,8 @@ pub const QUORUM_TIED: System = System {
     name: "quorum-tied",
     about: "`quorum` without a tiebreaker, so concurrent writes can get the same version",
     gives_up: "agreement between replicas after concurrent writes",
-    claims: WEAKENED,
-    story: Story {
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
         mechanism: "This variant is `quorum`, except that a version does not include the writer's name. Two writers \
                     that read the same version therefore choose the same next version.",
         failures: &[Failure {
@@ -230,7 +239,7 @@ pub const QUORUM_TIED: System = System {
             cost: "A few bytes per version.",
         }],
     },
-    start: |node| start(node, Variant { versions: Source::Nameless, ..ABD }),
+    start: |node| start(node, Variant { version_source: VersionSource::CounterOnly, ..ABD }),
     ..QUORUM
 };
 
@@ -240,10 +249,10 @@ pub const QUORUM_SLOPPY_FORGETFUL: System = System {
     about: "`quorum-sloppy`, but a hint is dropped if the first handoff fails",
     gives_up: "durability: links created on one side of a partition can be lost",
     claims: &[Claim { level: Level::Eventual, under: MINIMUM, weakened: true }],
-    story: Story {
+    story: SystemDescription {
         mechanism: "This variant is `quorum-sloppy`, except that a node tries only once to deliver each hint.",
         failures: &[Failure {
-            anomalies: LOST_WRITES,
+            anomalies: LOST_WRITE_ANOMALIES,
             steps: &[
                 "[if partition] The network is partitioned. A node on the minority side stores hints for the \
                  unreachable replicas and acknowledges a write.",
@@ -255,6 +264,6 @@ pub const QUORUM_SLOPPY_FORGETFUL: System = System {
             cost: "Disk space for hints while a replica is unreachable.",
         }],
     },
-    start: |node| start(node, Variant { stand_in: Some(HandOff::Once), ..ABD }),
+    start: |node| start(node, Variant { hinted_handoff: Some(HandoffPolicy::Once), ..ABD }),
     ..QUORUM_SLOPPY
 };

@@ -1,7 +1,9 @@
 //! Weakened variants of `redis`: each leaves one rule out, and claims what it can't hold any more.
 
-use super::{REDIS, Rules, SOUND, start};
-use crate::system::story::{DONE_TWICE, Failure, LOST_WRITES, OLD_READS, Story};
+use super::{CORRECT_RULES, REDIS, Rules, start};
+use crate::system::description::{
+    DUPLICATE_EXECUTION_ANOMALIES, Failure, LOST_WRITE_ANOMALIES, STALE_READ_ANOMALIES, SystemDescription,
+};
 use crate::system::{Claim, Fsync, Level, MINIMUM, System};
 
 /// Weakened: replies leave up to a second before what they saw is durable.
@@ -11,11 +13,11 @@ pub const REDIS_EVERYSEC: System = System {
     gives_up: "durability: acknowledged writes are lost when the Redis host loses power",
     redis: Some(Fsync::EverySecond),
     claims: &[Claim { level: Level::Linearizable, under: MINIMUM, weakened: true }],
-    story: Story {
+    story: SystemDescription {
         mechanism: "Every node sends all reads and writes to a single Redis server, which executes one command at a \
                     time. Redis responds from memory and syncs its append-only file only once per second.",
         failures: &[Failure {
-            anomalies: LOST_WRITES,
+            anomalies: LOST_WRITE_ANOMALIES,
             steps: &[
                 "Redis executes a write in memory and acknowledges it immediately.",
                 "The write is in the append-only file, but the next fsync has not happened yet.",
@@ -38,12 +40,12 @@ pub const REDIS_TORN_MULTI: System = System {
     source: "valkey-io/valkey#4342; seen with redis-server 7.0.15",
     redis: Some(Fsync::AlwaysLeavingOpen),
     claims: &[Claim { level: Level::Linearizable, under: MINIMUM, weakened: true }],
-    story: Story {
+    story: SystemDescription {
         mechanism: "Every node sends all reads and writes to a single Redis server, which syncs its append-only file \
                     before responding. On startup, Redis truncates a torn command but leaves the rest of its \
                     transaction in the file.",
         failures: &[Failure {
-            anomalies: LOST_WRITES,
+            anomalies: LOST_WRITE_ANOMALIES,
             steps: &[
                 "[if power-loss] The Redis host loses power while appending a MULTI/EXEC transaction, which leaves a \
                  torn command at the end of the file.",
@@ -67,11 +69,11 @@ pub const STALE_CACHE: System = System {
     about: "`redis`, but nodes serve reads from a cache that is never invalidated",
     gives_up: "fresh reads",
     claims: &[Claim { level: Level::Linearizable, under: &["none"], weakened: true }],
-    story: Story {
+    story: SystemDescription {
         mechanism: "All writes go to a single Redis server. A node reads each link from Redis only once, and serves \
                     all later reads of that link from its local cache.",
         failures: &[Failure {
-            anomalies: OLD_READS,
+            anomalies: STALE_READ_ANOMALIES,
             steps: &[
                 "A node reads a link from Redis and caches its URL.",
                 "A client updates the link. Redis stores the new URL, and the write is acknowledged.",
@@ -83,7 +85,7 @@ pub const STALE_CACHE: System = System {
             cost: "One round trip to Redis per read, and no reads while Redis is unreachable.",
         }],
     },
-    start: |node| start(node, Rules { ask_always: false, ..SOUND }),
+    start: |node| start(node, Rules { always_read_redis: false, ..CORRECT_RULES }),
     ..REDIS
 };
 
@@ -93,11 +95,11 @@ pub const REDIS_RESEND: System = System {
     about: "`redis`, but a node retries a command when Redis does not respond",
     gives_up: "exactly-once execution: a retry can count a redirect twice or overwrite a newer URL",
     claims: &[Claim { level: Level::Linearizable, under: MINIMUM, weakened: true }],
-    story: Story {
+    story: SystemDescription {
         mechanism: "Every node sends all reads and writes to a single Redis server. When a command times out, the \
                     node sends it again.",
         failures: &[Failure {
-            anomalies: DONE_TWICE,
+            anomalies: DUPLICATE_EXECUTION_ANOMALIES,
             steps: &[
                 "Redis executes a command, but the response is delayed or lost.",
                 "The node times out and sends the command again.",
@@ -108,7 +110,7 @@ pub const REDIS_RESEND: System = System {
             cost: "The client gets an unknown outcome after a timeout. Safe retries require an idempotency key.",
         }],
     },
-    start: |node| start(node, Rules { send_once: false, ..SOUND }),
+    start: |node| start(node, Rules { send_once: false, ..CORRECT_RULES }),
     ..REDIS
 };
 
@@ -118,7 +120,7 @@ pub const REDIS_CAS_RACE: System = System {
     about: "`redis`, but compare-and-set is a separate read and write without WATCH",
     gives_up: "atomic compare-and-set: two competing clients can both succeed",
     claims: &[Claim { level: Level::Linearizable, under: MINIMUM, weakened: true }],
-    story: Story {
+    story: SystemDescription {
         mechanism: "Every node sends all reads and writes to a single Redis server. For a compare-and-set, the node \
                     reads the URL, compares it locally and then writes. It does not use WATCH to detect a concurrent \
                     write.",
@@ -135,6 +137,6 @@ pub const REDIS_CAS_RACE: System = System {
             cost: "One extra command, and a retry after each conflicting write.",
         }],
     },
-    start: |node| start(node, Rules { watch: false, ..SOUND }),
+    start: |node| start(node, Rules { use_watch: false, ..CORRECT_RULES }),
     ..REDIS
 };

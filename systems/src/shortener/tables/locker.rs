@@ -24,18 +24,18 @@ pub(super) enum Mode {
 }
 
 impl Mode {
-    fn excludes(&self, other: &Mode) -> bool {
+    fn conflicts_with(&self, other: &Mode) -> bool {
         match (self, other) {
             (Mode::Load, _) | (_, Mode::Load) => true,
             (Mode::Dirty, _) | (_, Mode::Dirty) | (Mode::Read(_), Mode::Read(_)) => false,
-            (Mode::Read(one) | Mode::Write(one), Mode::Read(other) | Mode::Write(other)) => one == other,
+            (Mode::Read(key) | Mode::Write(key), Mode::Read(other) | Mode::Write(other)) => key == other,
         }
     }
 }
 
 /// What became of a request for a lock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Answer {
+pub(super) enum LockResult {
     Granted,
     /// Ask again when a lock was given back.
     Queued,
@@ -53,27 +53,28 @@ pub(super) struct Locker {
 impl Locker {
     /// Asks for a lock, for the first time or again. Of those who wait the oldest is the next: else nobody could load a copy while
     /// others go on to read and write.
-    pub(super) fn lock(&mut self, tid: &Tid, mode: &Mode) -> Answer {
-        let others = |lock: &&(Tid, Mode)| lock.0 != *tid && lock.1.excludes(mode);
-        let holders: Vec<&Tid> = self.held.iter().filter(others).map(|(holder, _)| holder).collect();
-        let is_before = |lock: &&(Tid, Mode)| others(lock) && lock.0 < *tid;
-        let answer = if holders.iter().any(|holder| **holder < *tid) || self.queue.iter().any(|lock| is_before(&lock)) {
-            Answer::Restart
-        } else if holders.is_empty() {
-            Answer::Granted
-        } else {
-            Answer::Queued
-        };
+    pub(super) fn lock(&mut self, tid: &Tid, mode: &Mode) -> LockResult {
+        let conflicts = |lock: &&(Tid, Mode)| lock.0 != *tid && lock.1.conflicts_with(mode);
+        let holders: Vec<&Tid> = self.held.iter().filter(conflicts).map(|(holder, _)| holder).collect();
+        let is_older_conflict = |lock: &&(Tid, Mode)| conflicts(lock) && lock.0 < *tid;
+        let result =
+            if holders.iter().any(|holder| **holder < *tid) || self.queue.iter().any(|lock| is_older_conflict(&lock)) {
+                LockResult::Restart
+            } else if holders.is_empty() {
+                LockResult::Granted
+            } else {
+                LockResult::Queued
+            };
         let lock = (tid.clone(), mode.clone());
-        match answer {
-            Answer::Queued => _ = self.queue.insert(lock),
-            Answer::Restart => _ = self.queue.remove(&lock),
-            Answer::Granted => {
+        match result {
+            LockResult::Queued => _ = self.queue.insert(lock),
+            LockResult::Restart => _ = self.queue.remove(&lock),
+            LockResult::Granted => {
                 self.queue.remove(&lock);
                 self.held.insert(lock);
             }
         }
-        answer
+        result
     }
 
     /// Whether a transaction waits for a lock: not any more if it was released meanwhile.
@@ -88,12 +89,12 @@ impl Locker {
     /// Gives back all locks of a transaction, and its place in the queue.
     pub(super) fn release(&mut self, tid: &Tid) {
         self.held.retain(|(holder, _)| holder != tid);
-        self.queue.retain(|(waiting, _)| waiting != tid);
+        self.queue.retain(|(waiter, _)| waiter != tid);
     }
 
     /// Everybody who holds a lock or waits for one, for whom this is true.
-    pub(super) fn all(&self, is_meant: impl Fn(&Tid) -> bool) -> BTreeSet<Tid> {
-        self.held.iter().chain(&self.queue).map(|(tid, _)| tid).filter(|tid| is_meant(tid)).cloned().collect()
+    pub(super) fn matching_transactions(&self, predicate: impl Fn(&Tid) -> bool) -> BTreeSet<Tid> {
+        self.held.iter().chain(&self.queue).map(|(tid, _)| tid).filter(|tid| predicate(tid)).cloned().collect()
     }
 }
 
@@ -114,46 +115,50 @@ mod tests {
     }
 
     #[test]
-    fn readers_share_a_record_and_a_writer_has_it_alone() {
+    fn read_locks_are_shared_and_write_locks_are_exclusive() {
         let mut locker = Locker::default();
-        assert_eq!(locker.lock(&tid(2), &read("a")), Answer::Granted);
-        assert_eq!(locker.lock(&tid(3), &read("a")), Answer::Granted);
-        assert_eq!(locker.lock(&tid(3), &write("b")), Answer::Granted);
-        assert_eq!(locker.lock(&tid(4), &read("b")), Answer::Restart);
+        assert_eq!(locker.lock(&tid(2), &read("a")), LockResult::Granted);
+        assert_eq!(locker.lock(&tid(3), &read("a")), LockResult::Granted);
+        assert_eq!(locker.lock(&tid(3), &write("b")), LockResult::Granted);
+        assert_eq!(locker.lock(&tid(4), &read("b")), LockResult::Restart);
         locker.release(&tid(3));
-        assert_eq!(locker.lock(&tid(2), &write("a")), Answer::Granted, "a read lock can be upgraded to a write lock");
+        assert_eq!(
+            locker.lock(&tid(2), &write("a")),
+            LockResult::Granted,
+            "a read lock can be upgraded to a write lock"
+        );
     }
 
     #[test]
-    fn an_older_transaction_waits_and_a_younger_one_begins_again() {
+    fn an_older_transaction_waits_and_a_younger_transaction_restarts() {
         let mut locker = Locker::default();
         locker.lock(&tid(5), &write("a"));
-        assert_eq!(locker.lock(&tid(6), &write("a")), Answer::Restart);
-        assert_eq!(locker.lock(&tid(4), &write("a")), Answer::Queued);
+        assert_eq!(locker.lock(&tid(6), &write("a")), LockResult::Restart);
+        assert_eq!(locker.lock(&tid(4), &write("a")), LockResult::Queued);
         locker.release(&tid(5));
-        assert_eq!(locker.lock(&tid(5), &write("a")), Answer::Restart, "an older transaction is already waiting");
-        assert_eq!(locker.lock(&tid(4), &write("a")), Answer::Granted);
+        assert_eq!(locker.lock(&tid(5), &write("a")), LockResult::Restart, "an older transaction is already waiting");
+        assert_eq!(locker.lock(&tid(4), &write("a")), LockResult::Granted);
     }
 
     #[test]
-    fn whoever_waits_for_another_is_older_so_that_no_circle_can_close() {
+    fn only_older_transactions_wait_so_deadlock_is_impossible() {
         for (from, to) in [(1, 2), (1, 3), (2, 3), (2, 1), (3, 1), (3, 2)] {
             let mut locker = Locker::default();
             locker.lock(&tid(to), &write(&to.to_string()));
-            let answer = locker.lock(&tid(from), &write(&to.to_string()));
-            assert_eq!(answer == Answer::Queued, from < to, "transaction {from} requests a lock held by {to}");
+            let result = locker.lock(&tid(from), &write(&to.to_string()));
+            assert_eq!(result == LockResult::Queued, from < to, "transaction {from} requests a lock held by {to}");
         }
     }
 
     #[test]
-    fn a_dirty_operation_waits_for_a_copy_that_is_loaded_and_for_nothing_else() {
+    fn a_dirty_operation_conflicts_only_with_a_table_load() {
         let mut locker = Locker::default();
         locker.lock(&tid(1), &write("a"));
-        assert_eq!(locker.lock(&tid(2), &Mode::Dirty), Answer::Granted);
+        assert_eq!(locker.lock(&tid(2), &Mode::Dirty), LockResult::Granted);
         locker.release(&tid(1));
-        assert_eq!(locker.lock(&tid(1), &Mode::Load), Answer::Queued, "a dirty operation is in progress");
-        assert_eq!(locker.lock(&tid(3), &Mode::Dirty), Answer::Restart, "a table load is waiting");
+        assert_eq!(locker.lock(&tid(1), &Mode::Load), LockResult::Queued, "a dirty operation is in progress");
+        assert_eq!(locker.lock(&tid(3), &Mode::Dirty), LockResult::Restart, "a table load is waiting");
         locker.release(&tid(2));
-        assert_eq!(locker.lock(&tid(1), &Mode::Load), Answer::Granted);
+        assert_eq!(locker.lock(&tid(1), &Mode::Load), LockResult::Granted);
     }
 }

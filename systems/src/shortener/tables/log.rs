@@ -4,14 +4,14 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::message::{Copies, Tid};
+use super::message::{ActiveReplicas, Tid};
 use super::records::{Tables, Write};
 
 /// The file.
 pub(super) const LATEST_LOG: &str = "LATEST.LOG";
 
 /// After so many records the log is dumped: one record with all tables takes the place of all (`dump_log_write_threshold`).
-pub(super) const DUMP_AFTER: usize = 1000;
+pub(super) const DUMP_THRESHOLD: usize = 1000;
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) enum Entry {
@@ -19,7 +19,7 @@ pub(super) enum Entry {
     Started(u64),
     Committed(Tid, Vec<Write>),
     /// These copies are active, and no others. Mnesia notes a `mnesia_down` for each node that is not among them any more.
-    Active(Copies),
+    Active(ActiveReplicas),
     /// `set_master_nodes`: the next start loads the copy of this node.
     Master(Arc<str>),
     /// All tables as they are.
@@ -28,20 +28,20 @@ pub(super) enum Entry {
 
 /// What all entries together say.
 #[derive(Debug, Default)]
-pub(super) struct Remembered {
+pub(super) struct RecoveredState {
     pub(super) incarnations: u64,
     pub(super) tables: Tables,
     /// `None` on a new disk.
-    pub(super) active: Option<Copies>,
+    pub(super) active: Option<ActiveReplicas>,
     pub(super) master: Option<Arc<str>>,
     /// How many entries there are.
-    pub(super) length: usize,
+    pub(super) entry_count: usize,
 }
 
-impl Extend<Entry> for Remembered {
+impl Extend<Entry> for RecoveredState {
     fn extend<I: IntoIterator<Item = Entry>>(&mut self, entries: I) {
         for entry in entries {
-            self.length += 1;
+            self.entry_count += 1;
             match entry {
                 Entry::Started(incarnations) => self.incarnations = incarnations,
                 Entry::Committed(tid, writes) => self.tables.apply(&tid, &writes),

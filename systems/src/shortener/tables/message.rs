@@ -34,7 +34,7 @@ impl fmt::Display for Tid {
 }
 
 /// The nodes that have an active copy, and which incarnation of each.
-pub(super) type Copies = BTreeMap<Arc<str>, u64>;
+pub(super) type ActiveReplicas = BTreeMap<Arc<str>, u64>;
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) enum Request {
@@ -70,7 +70,7 @@ pub(super) enum Reply {
     /// What was committed; `None` if it was not, and never will be.
     Outcome(Option<Vec<Write>>),
     /// All tables, and the copies that are active.
-    Table(Box<Tables>, Copies),
+    Table(Box<Tables>, ActiveReplicas),
     Done,
     /// Mnesia does not run here, or this node has taken the sender for dead: they have nothing to do with each other.
     NodeNotRunning,
@@ -92,14 +92,14 @@ pub(super) struct Status {
     pub(super) incarnation: u64,
     pub(super) phase: Phase,
     /// The copies that are active as it knows; while it starts, those that were when it went down.
-    pub(super) copies: Copies,
+    pub(super) copies: ActiveReplicas,
     /// The node whose copy an operator told it to load.
     pub(super) master: Option<Arc<str>>,
 }
 
 impl Status {
     /// The names of the nodes whose copies are active.
-    pub(super) fn names(&self) -> BTreeSet<&Arc<str>> {
+    pub(super) fn active_nodes(&self) -> BTreeSet<&Arc<str>> {
         self.copies.keys().collect()
     }
 }

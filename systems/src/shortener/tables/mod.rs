@@ -51,7 +51,7 @@ use super::api;
 use crate::net::{http, peers};
 use crate::node::fail_stop::FailStop;
 use crate::node::{Node, NodeFuture, spawn};
-use crate::system::story::{Failure, LOST_WRITES, OLD_READS, Story};
+use crate::system::description::{Failure, LOST_WRITE_ANOMALIES, STALE_READ_ANOMALIES, SystemDescription};
 use crate::system::{Claim, Level, Offer, System};
 use replica::Replica;
 
@@ -75,19 +75,19 @@ enum Rule {
 struct Rules {
     /// The table option `majority`: nothing is updated where half of the copies or fewer are active.
     majority: bool,
-    left_out: Option<Rule>,
+    disabled_rule: Option<Rule>,
 }
 
-const ALL: Rules = Rules { majority: false, left_out: None };
+const DEFAULT_RULES: Rules = Rules { majority: false, disabled_rule: None };
 
 impl Rules {
-    fn keep(self, rule: Rule) -> bool {
-        self.left_out != Some(rule)
+    fn enforces(self, rule: Rule) -> bool {
+        self.disabled_rule != Some(rule)
     }
 }
 
 /// Under these a node that does not answer is dead, as Mnesia takes it to be.
-const NODES_DOWN: &[&str] = &["none", "crash", "power-loss", "skew"];
+const CRASH_ONLY_NEMESES: &[&str] = &["none", "crash", "power-loss", "skew"];
 
 /// The system that goes on on both sides of a cut.
 pub const TABLES: System = System {
@@ -96,11 +96,11 @@ pub const TABLES: System = System {
     gives_up: "partition tolerance: both sides keep accepting writes, and the minority side's writes are discarded \
                afterward",
     source: "Erlang/OTP, \"Mnesia User's Guide\", chapters 4 and 7",
-    offers: Offer::WHOLE_SHORTENER,
+    offers: Offer::ALL_SHORTENER_FEATURES,
     redis: None,
     leads: false,
-    claims: &[Claim { level: Level::Linearizable, under: NODES_DOWN, weakened: false }],
-    story: Story {
+    claims: &[Claim { level: Level::Linearizable, under: CRASH_ONLY_NEMESES, weakened: false }],
+    story: SystemDescription {
         mechanism: "Every node has a replica of all tables. A read locks only the local replica. A write locks every \
                     active replica and is synced to all their disks before it is acknowledged. A node that stops \
                     responding is marked as down (mnesia_down), and the other nodes continue without it.",
@@ -118,7 +118,7 @@ pub const TABLES: System = System {
                 cost: "One round trip to a majority per read, and no service on the minority side of a partition.",
             },
             Failure {
-                anomalies: LOST_WRITES,
+                anomalies: LOST_WRITE_ANOMALIES,
                 steps: &[
                     "[if partition] The network is partitioned. Each side marks the other side's nodes as down and \
                      continues without them.",
@@ -134,7 +134,7 @@ pub const TABLES: System = System {
             },
         ],
     },
-    start: |node| start(node, ALL),
+    start: |node| start(node, DEFAULT_RULES),
 };
 
 /// The system whose smaller side only reads.
@@ -144,11 +144,11 @@ pub const TABLES_MAJORITY: System = System {
     gives_up: "consistency under partitions: the minority side rejects transactions that write, serves stale reads \
                and loses its redirect counts, and a commit in progress may survive on only one side",
     source: "Erlang/OTP, \"Mnesia User's Guide\", chapter 7, \"Recovery from Communication Failure\"",
-    story: Story {
+    story: SystemDescription {
         mechanism: "This system is `tables`, except that a write transaction aborts unless a majority of the replicas \
                     is active. Every node still serves reads from its local replica.",
         failures: &[Failure {
-            anomalies: OLD_READS,
+            anomalies: STALE_READ_ANOMALIES,
             steps: &[
                 "[if partition] The network is partitioned. The minority side aborts every write (no_majority), and \
                  the majority side continues.",
@@ -160,7 +160,7 @@ pub const TABLES_MAJORITY: System = System {
             cost: "One round trip to a majority per read, and no reads on the minority side of a partition.",
         }],
     },
-    start: |node| start(node, Rules { majority: true, ..ALL }),
+    start: |node| start(node, Rules { majority: true, ..DEFAULT_RULES }),
     ..TABLES
 };
 
@@ -169,17 +169,17 @@ fn start(node: Node, rules: Rules) -> NodeFuture {
         let fail_stop = FailStop::new();
         let replica = Replica::open(&node, rules, fail_stop.clone()).await?;
         for peer in &node.peers {
-            spawn(replica.clone().watch(peer.clone()));
+            spawn(replica.clone().monitor_peer(peer.clone()));
         }
         spawn(replica.clone().load());
-        let asked = replica.clone();
-        let answer = move |from, request| {
-            let replica = asked.clone();
-            async move { replica.answer(&from, request).await }
+        let server_replica = replica.clone();
+        let handler = move |from, request| {
+            let replica = server_replica.clone();
+            async move { replica.handle_request(&from, request).await }
         };
-        let serving = peers::serve(&node, answer);
-        let answering = http::serve(&node.net, api::router(replica.clone()));
-        let work = async { try_join3(serving, answering, replica.operated()).await.map(|_| ()) };
+        let peer_server = peers::serve(&node, handler);
+        let http_server = http::serve(&node.net, api::router(replica.clone()));
+        let work = async { try_join3(peer_server, http_server, replica.run_operator()).await.map(|_| ()) };
         fail_stop.guard(work).await
     })
 }

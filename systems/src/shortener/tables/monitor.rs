@@ -12,61 +12,61 @@ use super::message::{Phase, Reply, Request, Status};
 use super::replica::Replica;
 
 /// Between two pings to the same node.
-const INTERVAL: Duration = Duration::from_millis(100);
+const PING_INTERVAL: Duration = Duration::from_millis(100);
 
 /// How long a node has for its answer.
-const DEADLINE: Duration = Duration::from_millis(200);
+const PING_TIMEOUT: Duration = Duration::from_millis(200);
 
 /// After so many pings without an answer a node is taken for dead. In Erlang that takes a minute, or the end of a connection
 /// (`net_ticktime`).
-const MISSES: u32 = 3;
+const MAX_MISSED_PINGS: u32 = 3;
 
 impl Replica {
     /// Pings another node for ever.
-    pub(super) async fn watch(self, other: Arc<str>) {
-        let (mut missed, mut known, mut is_told) = (0, 0, false);
+    pub(super) async fn monitor_peer(self, peer: Arc<str>) {
+        let (mut missed_pings, mut tracked_incarnation, mut partition_logged) = (0, 0, false);
         loop {
-            let (met, believed, was_running) = {
+            let (latest_incarnation, active_incarnation, was_running) = {
                 let state = self.state();
-                let met = state.met.get(&other).copied().unwrap_or_default();
-                (met, state.copies.get(&other).copied(), state.phase == Phase::Running)
+                let latest_incarnation = state.peer_incarnations.get(&peer).copied().unwrap_or_default();
+                (latest_incarnation, state.copies.get(&peer).copied(), state.phase == Phase::Running)
             };
-            if met != known {
-                (known, missed) = (met, 0);
+            if latest_incarnation != tracked_incarnation {
+                (tracked_incarnation, missed_pings) = (latest_incarnation, 0);
             }
-            let ping = Request::Ping { incarnation: self.incarnation, oldest: self.oldest() };
-            if let Ok(Reply::Pong(status)) = self.peers.ask(&other, ping, DEADLINE).await {
-                missed = 0;
-                self.meet(&other, status.incarnation);
-                let is_partitioned = was_running && self.judge(&other, believed, &status);
-                if is_partitioned && !is_told {
-                    tracing::error!("inconsistent_database: running_partitioned_network with {other}");
+            let ping = Request::Ping { incarnation: self.incarnation, oldest: self.oldest_active_clock() };
+            if let Ok(Reply::Pong(status)) = self.peers.request(&peer, ping, PING_TIMEOUT).await {
+                missed_pings = 0;
+                self.observe_incarnation(&peer, status.incarnation);
+                let is_partitioned = was_running && self.detect_partition(&peer, active_incarnation, &status);
+                if is_partitioned && !partition_logged {
+                    tracing::error!("inconsistent_database: running_partitioned_network with {peer}");
                 }
-                is_told = is_partitioned;
-                self.state().heard.insert(other.clone(), status);
+                partition_logged = is_partitioned;
+                self.state().peer_statuses.insert(peer.clone(), status);
             } else {
-                missed += 1;
-                if missed >= MISSES {
-                    self.state().heard.remove(&other);
-                    if let Some(incarnation) = believed {
-                        self.mnesia_down(&other, incarnation);
+                missed_pings += 1;
+                if missed_pings >= MAX_MISSED_PINGS {
+                    self.state().peer_statuses.remove(&peer);
+                    if let Some(incarnation) = active_incarnation {
+                        self.mnesia_down(&peer, incarnation);
                     }
-                    self.end_those_of(&other, known);
+                    self.end_orphaned_transactions(&peer, tracked_incarnation);
                 }
             }
-            tokio::time::sleep(INTERVAL).await;
+            tokio::time::sleep(PING_INTERVAL).await;
         }
     }
 
     /// Whether this node and one that answers it go on without each other. If only that one does, this one does now, too: a
     /// connection between Erlang nodes ends for both.
-    fn judge(&self, other: &Arc<str>, believed: Option<u64>, status: &Status) -> bool {
-        if status.phase != Phase::Running || status.copies.get(&self.me) == Some(&self.incarnation) {
+    fn detect_partition(&self, peer: &Arc<str>, active_incarnation: Option<u64>, status: &Status) -> bool {
+        if status.phase != Phase::Running || status.copies.get(&self.node_id) == Some(&self.incarnation) {
             return false;
         }
-        if believed == Some(status.incarnation) {
-            self.mnesia_down(other, status.incarnation);
+        if active_incarnation == Some(status.incarnation) {
+            self.mnesia_down(peer, status.incarnation);
         }
-        !self.state().copies.contains_key(other)
+        !self.state().copies.contains_key(peer)
     }
 }

@@ -18,10 +18,10 @@ use super::replica::Replica;
 use crate::node::NodeError;
 
 /// How often the operator looks.
-const LOOK: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// How long the operator thinks before anything is restarted.
-const THINKS: Duration = Duration::from_secs(1);
+const RESTART_DELAY: Duration = Duration::from_secs(1);
 
 /// The running node whose copy wins against all others.
 pub(super) fn winner(nodes: &BTreeMap<Arc<str>, Status>) -> Option<&Arc<str>> {
@@ -31,32 +31,36 @@ pub(super) fn winner(nodes: &BTreeMap<Arc<str>, Status>) -> Option<&Arc<str>> {
 
 /// The master of a node that is on another side than the winner. There are sides once two nodes that run have gone on without each
 /// other; copies that differ for a moment, because a node has just started or died, are none.
-fn master<'n>(nodes: &'n BTreeMap<Arc<str>, Status>, of: &Arc<str>) -> Option<&'n Arc<str>> {
-    let own = nodes.get(of)?;
-    let is_apart = |(name, other): (&Arc<str>, &Status)| {
-        other.phase == Phase::Running && !own.copies.contains_key(name) && !other.copies.contains_key(of)
+fn choose_master<'n>(nodes: &'n BTreeMap<Arc<str>, Status>, node_id: &Arc<str>) -> Option<&'n Arc<str>> {
+    let node_status = nodes.get(node_id)?;
+    let is_partitioned_from = |(name, peer_status): (&Arc<str>, &Status)| {
+        peer_status.phase == Phase::Running
+            && !node_status.copies.contains_key(name)
+            && !peer_status.copies.contains_key(node_id)
     };
-    let master = winner(nodes).filter(|_| nodes.iter().any(is_apart))?;
-    (nodes[master].names() != own.names()).then_some(master)
+    let master = winner(nodes).filter(|_| nodes.iter().any(is_partitioned_from))?;
+    (nodes[master].active_nodes() != node_status.active_nodes()).then_some(master)
 }
 
 impl Replica {
     /// What the operator does on this node; ends with the reason when it is to be restarted.
-    pub(super) async fn operated(&self) -> Result<Infallible, NodeError> {
-        let mut seen: Option<(Arc<str>, Instant)> = None;
+    pub(super) async fn run_operator(&self) -> Result<Infallible, NodeError> {
+        let mut pending_master: Option<(Arc<str>, Instant)> = None;
         loop {
-            tokio::time::sleep(LOOK).await;
-            let nodes = self.nodes();
-            let master = if self.is_running() { master(&nodes, &self.me) } else { None };
-            seen = match (master, seen) {
-                (Some(master), Some((before, since))) if *master == before => Some((before, since)),
+            tokio::time::sleep(POLL_INTERVAL).await;
+            let nodes = self.node_statuses();
+            let master = if self.is_running() { choose_master(&nodes, &self.node_id) } else { None };
+            pending_master = match (master, pending_master) {
+                (Some(master), Some((previous_master, since))) if *master == previous_master => {
+                    Some((previous_master, since))
+                }
                 (master, _) => master.map(|master| (master.clone(), Instant::now())),
             };
-            if let Some((master, since)) = &seen
-                && since.elapsed() >= THINKS
+            if let Some((master, since)) = &pending_master
+                && since.elapsed() >= RESTART_DELAY
             {
-                let noted = self.note(&mut self.state(), &Entry::Master(master.clone()));
-                noted?;
+                let append_result = self.append_to_log(&mut self.state(), &Entry::Master(master.clone()));
+                append_result?;
                 self.sync().await?;
                 tracing::warn!("set_master_nodes: {master}; discards its local tables and restarts");
                 return Err(format!("the operator restarts it to load the tables of {master}").into());
@@ -65,10 +69,10 @@ impl Replica {
     }
 
     /// What is known of all nodes that answer, this one among them.
-    pub(super) fn nodes(&self) -> BTreeMap<Arc<str>, Status> {
-        let own = self.status();
-        let mut nodes = self.state().heard.clone();
-        nodes.insert(self.me.clone(), own);
+    pub(super) fn node_statuses(&self) -> BTreeMap<Arc<str>, Status> {
+        let local_status = self.status();
+        let mut nodes = self.state().peer_statuses.clone();
+        nodes.insert(self.node_id.clone(), local_status);
         nodes
     }
 }
@@ -76,24 +80,24 @@ impl Replica {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::shortener::tables::message::Copies;
+    use crate::shortener::tables::message::ActiveReplicas;
 
     /// Running nodes, each with the names of the copies that it takes for active.
-    fn nodes(sides: &[(&str, &str)]) -> BTreeMap<Arc<str>, Status> {
+    fn running_nodes(sides: &[(&str, &str)]) -> BTreeMap<Arc<str>, Status> {
         let status = |copies: &str| {
-            let copies: Copies = copies.split(' ').map(|name| (name.into(), 1)).collect();
+            let copies: ActiveReplicas = copies.split(' ').map(|name| (name.into(), 1)).collect();
             Status { incarnation: 1, phase: Phase::Running, copies, master: None }
         };
         sides.iter().map(|(name, copies)| ((*name).into(), status(copies))).collect()
     }
 
     fn masters(sides: &[(&str, &str)]) -> Vec<Option<String>> {
-        let nodes = nodes(sides);
-        nodes.keys().map(|name| master(&nodes, name).map(ToString::to_string)).collect()
+        let nodes = running_nodes(sides);
+        nodes.keys().map(|name| choose_master(&nodes, name).map(ToString::to_string)).collect()
     }
 
     #[test]
-    fn the_side_with_more_nodes_wins_and_of_equal_ones_the_first_name() {
+    fn the_larger_side_wins_and_ties_go_to_the_first_name() {
         let n3 = || Some("n3".to_owned());
         let sides = [("n1", "n1 n2"), ("n2", "n1 n2"), ("n3", "n3 n4 n5"), ("n4", "n3 n4 n5"), ("n5", "n3 n4 n5")];
         assert_eq!(masters(&sides), [n3(), n3(), None, None, None]);
@@ -101,7 +105,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_is_restarted_where_all_have_the_same_copies() {
+    fn no_node_restarts_if_all_agree_on_the_active_replicas() {
         assert_eq!(masters(&[("n1", "n1 n2"), ("n2", "n1 n2")]), [None, None]);
     }
 

@@ -9,9 +9,9 @@ use super::replica::Replica;
 
 impl Replica {
     /// Answers another node, or this one itself.
-    pub(super) async fn answer(&self, from: &Arc<str>, request: Request) -> Reply {
+    pub(super) async fn handle_request(&self, from: &Arc<str>, request: Request) -> Reply {
         match request {
-            Request::Ping { incarnation, oldest } => Reply::Pong(self.pinged(from, incarnation, oldest)),
+            Request::Ping { incarnation, oldest } => Reply::Pong(self.handle_ping(from, incarnation, oldest)),
             Request::Lock(tid, Mode::Load) => self.lock_for_loading(&tid).await,
             Request::SendTable(tid) => self.send_table(&tid),
             Request::AddActiveReplica(tid) => self.add_active_replica(&tid).await,
@@ -25,45 +25,45 @@ impl Replica {
                 Reply::Done
             }
             Request::Lock(tid, _) | Request::AskCommit(tid, _) | Request::DoCommit(tid, ..)
-                if !self.takes_part(&tid) =>
+                if !self.can_participate(&tid) =>
             {
                 Reply::NodeNotRunning
             }
             Request::Lock(tid, mode) => self.lock(&tid, &mode).await,
             Request::AskCommit(tid, keys) => self.vote(&tid, keys),
-            Request::DoCommit(tid, writes, on) => self.do_commit(&tid, &writes, &on).await,
+            Request::DoCommit(tid, writes, participants) => self.do_commit(&tid, &writes, &participants).await,
         }
     }
 
     /// Whether this node and the coordinator take each other for active. Every message with a transaction brings the Lamport clock on.
-    fn takes_part(&self, tid: &Tid) -> bool {
+    fn can_participate(&self, tid: &Tid) -> bool {
         let mut state = self.state();
         state.clock = state.clock.max(tid.clock);
         state.phase != Phase::Starting && state.copies.get(&tid.node) == Some(&tid.incarnation)
     }
 
     /// Hears of a node, perhaps that it was started again: then what it was before is gone.
-    pub(super) fn meet(&self, other: &Arc<str>, incarnation: u64) {
-        let before = {
+    pub(super) fn observe_incarnation(&self, peer: &Arc<str>, incarnation: u64) {
+        let old_incarnation = {
             let mut state = self.state();
-            let met = state.met.entry(other.clone()).or_default();
-            if *met >= incarnation {
+            let latest_incarnation = state.peer_incarnations.entry(peer.clone()).or_default();
+            if *latest_incarnation >= incarnation {
                 return;
             }
-            *met = incarnation;
-            state.copies.get(other).copied().filter(|before| *before != incarnation)
+            *latest_incarnation = incarnation;
+            state.copies.get(peer).copied().filter(|old_incarnation| *old_incarnation != incarnation)
         };
-        if let Some(before) = before {
-            self.mnesia_down(other, before);
+        if let Some(old_incarnation) = old_incarnation {
+            self.mnesia_down(peer, old_incarnation);
         }
-        self.end_those_of(other, incarnation - 1);
+        self.end_orphaned_transactions(peer, incarnation - 1);
     }
 
-    fn pinged(&self, from: &Arc<str>, incarnation: u64, oldest: u64) -> Status {
-        self.meet(from, incarnation);
+    fn handle_ping(&self, from: &Arc<str>, incarnation: u64, oldest: u64) -> Status {
+        self.observe_incarnation(from, incarnation);
         let has_ended = |tid: &Tid| tid.node == *from && tid.incarnation == incarnation && tid.clock < oldest;
-        let ended = self.state().locker.all(has_ended);
-        for tid in ended {
+        let ended_transactions = self.state().locker.matching_transactions(has_ended);
+        for tid in ended_transactions {
             self.release(&tid);
         }
         self.status()
@@ -75,12 +75,12 @@ impl Replica {
         if !keys.into_iter().all(|key| state.locker.holds(tid, &Mode::Write(key))) {
             return Reply::VoteNo;
         }
-        state.voted.insert(tid.clone());
+        state.prepared.insert(tid.clone());
         Reply::VoteYes
     }
 
     async fn lock_for_loading(&self, tid: &Tid) -> Reply {
-        self.meet(&tid.node, tid.incarnation);
+        self.observe_incarnation(&tid.node, tid.incarnation);
         if self.is_running() { self.lock(tid, &Mode::Load).await } else { Reply::NodeNotRunning }
     }
 
@@ -94,7 +94,7 @@ impl Replica {
 
     /// Takes a copy that was just loaded into the active ones. That is on the disk before the copy is used.
     async fn add_active_replica(&self, tid: &Tid) -> Reply {
-        if tid.node == self.me {
+        if tid.node == self.node_id {
             return Reply::Done;
         }
         {
@@ -104,7 +104,7 @@ impl Replica {
             }
             state.copies.insert(tid.node.clone(), tid.incarnation);
         }
-        self.note_active().await;
+        self.persist_active_replicas().await;
         Reply::Done
     }
 }

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::message::Tid;
 use crate::node::monitor::states::StateLog;
-use crate::shortener::in_words;
+use crate::shortener::describe_link;
 
 /// A record of the table `link`. One that was deleted stays with its fence: the holder of an old token may still come.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -84,21 +84,21 @@ impl Tables {
     }
 
     /// Says what the link of each code is here.
-    pub(super) fn show<'c>(&self, codes: impl IntoIterator<Item = &'c String>, states: &StateLog) {
+    pub(super) fn publish<'c>(&self, codes: impl IntoIterator<Item = &'c String>, states: &StateLog) {
         for code in codes {
             let Link { url, history, .. } = self.link(code);
-            let shown = url.map(|url| in_words(&url, self.redirects(code)));
-            states.holds(code, shown.or_else(|| (!history.is_empty()).then(|| format!("{history:?}"))));
+            let description = url.map(|url| describe_link(&url, self.redirects(code)));
+            states.record_value(code, description.or_else(|| (!history.is_empty()).then(|| format!("{history:?}"))));
         }
     }
 
     /// Says the same of all.
-    pub(super) fn show_all(&self, states: &StateLog) {
-        self.show(self.links.keys(), states);
+    pub(super) fn publish_all(&self, states: &StateLog) {
+        self.publish(self.links.keys(), states);
     }
 
     /// The latest commit of a node's incarnation, by [`Tid::session`].
-    pub(super) fn latest(&self, session: &str) -> Option<u64> {
+    pub(super) fn latest_commit(&self, session: &str) -> Option<u64> {
         self.latest.get(session).copied()
     }
 

@@ -14,7 +14,7 @@ use tokio::time::{Instant, timeout_at};
 use super::Rule;
 use super::functions::evaluate;
 use super::locker::Mode;
-use super::message::{Copies, Reply, Request, Tid};
+use super::message::{ActiveReplicas, Reply, Request, Tid};
 use super::records::{ClientLock, Key, Link, Write};
 use super::replica::{COMMITS, Replica, TRANSACTION};
 use crate::node::spawn;
@@ -23,13 +23,13 @@ use crate::shortener::commands::Execute;
 use crate::shortener::machine::{Command, Outcome};
 
 /// How long a transaction may take until it commits, restarts included, for clients that wait a second. Mnesia's own default is to go on.
-const PATIENCE: Duration = Duration::from_millis(700);
+const TRANSACTION_TIMEOUT: Duration = Duration::from_millis(700);
 
 /// How long another copy has for its answer.
-const DEADLINE: Duration = Duration::from_millis(500);
+const REQUEST_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// How soon a copy is asked again that did not answer, and is not taken for dead yet.
-const AGAIN: Duration = Duration::from_millis(50);
+const RETRY_DELAY: Duration = Duration::from_millis(50);
 
 /// Why a node that starts refuses.
 const NOT_LOADED: &str = "the tables are not loaded";
@@ -56,7 +56,7 @@ impl Activity {
     /// `mnesia:read/1` on the table `link`: a read lock on this node's copy, and its record.
     pub(super) async fn read(&self, code: &str) -> Result<Link, Abort> {
         // Deliberate bug in `tables-dirty-read`.
-        if self.replica.rules.keep(Rule::LockReads) {
+        if self.replica.rules.enforces(Rule::LockReads) {
             match self.replica.lock(&self.tid, &Mode::Read(Key::Link(code.into()))).await {
                 Reply::Granted => {}
                 _ => return Err(Abort::Restart),
@@ -66,13 +66,13 @@ impl Activity {
     }
 
     /// `mnesia:wread/1` on the table `link`: a write lock on every active copy.
-    pub(super) async fn wread(&mut self, code: &str) -> Result<Link, Abort> {
+    pub(super) async fn read_for_update(&mut self, code: &str) -> Result<Link, Abort> {
         self.write_lock(Key::Link(code.into())).await?;
         Ok(self.replica.state().tables.link(code))
     }
 
     /// The same on the table `lock`.
-    pub(super) async fn wread_lock(&mut self, name: &str) -> Result<ClientLock, Abort> {
+    pub(super) async fn read_client_lock_for_update(&mut self, name: &str) -> Result<ClientLock, Abort> {
         self.write_lock(Key::Lock(name.into())).await?;
         Ok(self.replica.state().tables.lock(name))
     }
@@ -84,29 +84,29 @@ impl Activity {
 
     async fn write_lock(&mut self, key: Key) -> Result<(), Abort> {
         self.replica.check_majority()?;
-        let (copies, mode) = (self.replica.copies(), Mode::Write(key));
+        let (copies, mode) = (self.replica.active_replicas(), Mode::Write(key));
         // Deliberate bug in `tables-local-lock`.
-        if !self.replica.rules.keep(Rule::LockEveryCopy) {
+        if !self.replica.rules.enforces(Rule::LockEveryCopy) {
             let reply = self.replica.lock(&self.tid, &mode).await;
             return if matches!(reply, Reply::Granted) { Ok(()) } else { Err(Abort::Restart) };
         }
         self.is_local = false;
-        let replies = self.replica.ask_each(&copies, &Request::Lock(self.tid.clone(), mode)).await;
+        let replies = self.replica.call_each(&copies, &Request::Lock(self.tid.clone(), mode)).await;
         // A copy that was loaded meanwhile has not granted anything.
         let is_locked = replies.iter().all(|reply| matches!(reply, Some(Reply::Granted)));
-        if is_locked && copies == self.replica.copies() { Ok(()) } else { Err(Abort::Restart) }
+        if is_locked && copies == self.replica.active_replicas() { Ok(()) } else { Err(Abort::Restart) }
     }
 }
 
 impl Replica {
     /// Asks a copy, also this node's own. A node that does not run, or takes this one for dead, is lost to it, too.
-    pub(super) async fn ask(&self, other: &Arc<str>, incarnation: u64, request: Request) -> Option<Reply> {
-        if *other == self.me {
-            return Some(self.answer(other, request).await);
+    pub(super) async fn call(&self, peer: &Arc<str>, incarnation: u64, request: Request) -> Option<Reply> {
+        if *peer == self.node_id {
+            return Some(self.handle_request(peer, request).await);
         }
-        match self.peers.ask(other, request, DEADLINE).await {
+        match self.peers.request(peer, request, REQUEST_TIMEOUT).await {
             Ok(Reply::NodeNotRunning) => {
-                self.mnesia_down(other, incarnation);
+                self.mnesia_down(peer, incarnation);
                 None
             }
             reply => reply.ok(),
@@ -114,52 +114,52 @@ impl Replica {
     }
 
     /// Asks these copies at once; the answers in their order.
-    pub(super) async fn ask_each(&self, copies: &Copies, request: &Request) -> Vec<Option<Reply>> {
-        join_all(copies.iter().map(|(name, incarnation)| self.ask(name, *incarnation, request.clone()))).await
+    pub(super) async fn call_each(&self, copies: &ActiveReplicas, request: &Request) -> Vec<Option<Reply>> {
+        join_all(copies.iter().map(|(name, incarnation)| self.call(name, *incarnation, request.clone()))).await
     }
 
     /// Asks all active copies, and again until those that are still active have all answered.
-    pub(super) async fn ask_all(&self, request: &Request) -> Vec<Reply> {
+    pub(super) async fn call_all_active(&self, request: &Request) -> Vec<Reply> {
         loop {
-            let copies = self.copies();
-            let replies: Option<Vec<Reply>> = self.ask_each(&copies, request).await.into_iter().collect();
-            if let Some(replies) = replies.filter(|_| copies == self.copies()) {
+            let copies = self.active_replicas();
+            let replies: Option<Vec<Reply>> = self.call_each(&copies, request).await.into_iter().collect();
+            if let Some(replies) = replies.filter(|_| copies == self.active_replicas()) {
                 return replies;
             }
-            tokio::time::sleep(AGAIN).await;
+            tokio::time::sleep(RETRY_DELAY).await;
         }
     }
 
     /// With the table option `majority` nothing is updated where fewer copies are active.
     fn check_majority(&self) -> Result<(), Abort> {
-        let active = self.state().copies.len();
-        if self.rules.majority && active < self.majority {
-            return Err(Abort::Reason(Unavailable::NoEffect(format!("no_majority, active copies: {active}"))));
+        let active_count = self.state().copies.len();
+        if self.rules.majority && active_count < self.majority {
+            return Err(Abort::Reason(Unavailable::NoEffect(format!("no_majority, active copies: {active_count}"))));
         }
         Ok(())
     }
 
     /// Runs the function of a command as a transaction, again and again until it is committed or there is no time left.
-    async fn transaction(&self, command: &Command) -> Result<Outcome, Unavailable> {
-        let (tid, end) = (self.begin(), Instant::now() + PATIENCE);
+    async fn run_transaction(&self, command: &Command) -> Result<Outcome, Unavailable> {
+        let (tid, deadline) = (self.begin(), Instant::now() + TRANSACTION_TIMEOUT);
         let (replica, writes) = (self.clone(), Vec::new());
         let mut activity = Activity { replica, tid: tid.clone(), writes, is_local: true };
-        let ended = loop {
-            let done = match timeout_at(end, evaluate(command, &mut activity)).await {
+        let result = loop {
+            let attempt_result = match timeout_at(deadline, evaluate(command, &mut activity)).await {
                 Ok(Ok(outcome)) => self.commit(&tid, &activity.writes).await.map(|()| outcome),
                 Ok(Err(abort)) => Err(abort),
                 Err(_) => Err(Abort::Restart),
             };
-            match done {
+            match attempt_result {
                 Ok(outcome) => break Ok(outcome),
                 Err(Abort::Reason(reason)) => break Err(reason),
-                Err(Abort::Restart) if Instant::now() >= end => {
+                Err(Abort::Restart) if Instant::now() >= deadline => {
                     break Err(Unavailable::NoEffect("others have the locks".into()));
                 }
                 Err(Abort::Restart) => {
                     activity.writes.clear();
                     self.release_everywhere(&tid, activity.is_local).await;
-                    tokio::time::sleep(self.pause()).await;
+                    tokio::time::sleep(self.random_backoff()).await;
                 }
             }
         };
@@ -167,14 +167,14 @@ impl Replica {
         self.release(&tid);
         let this = self.clone();
         spawn(async move { this.release_everywhere(&tid, activity.is_local).await });
-        ended
+        result
     }
 
     /// Gives back the locks of a transaction, on other copies if it has any there.
     async fn release_everywhere(&self, tid: &Tid, is_local: bool) {
         self.release(tid);
         if !is_local {
-            self.ask_each(&self.copies(), &Request::Release(tid.clone())).await;
+            self.call_each(&self.active_replicas(), &Request::Release(tid.clone())).await;
         }
     }
 
@@ -184,8 +184,8 @@ impl Replica {
             return Ok(());
         }
         self.check_majority()?;
-        let keys = writes.iter().filter_map(Write::key).filter(|_| self.rules.keep(Rule::LockEveryCopy)).collect();
-        let votes = self.ask_each(&self.copies(), &Request::AskCommit(tid.clone(), keys)).await;
+        let keys = writes.iter().filter_map(Write::key).filter(|_| self.rules.enforces(Rule::LockEveryCopy)).collect();
+        let votes = self.call_each(&self.active_replicas(), &Request::AskCommit(tid.clone(), keys)).await;
         if !votes.iter().all(|vote| matches!(vote, Some(Reply::VoteYes))) {
             return Err(Abort::Restart);
         }
@@ -197,25 +197,25 @@ impl Replica {
     /// Has every active copy carry out a commit. Those that are taken for dead meanwhile are left out, and all others know that.
     async fn commit_everywhere(&self, tid: &Tid, writes: &[Write]) {
         loop {
-            let copies = self.copies();
+            let copies = self.active_replicas();
             let request = Request::DoCommit(tid.clone(), writes.to_vec(), copies.keys().cloned().collect());
-            let replies = self.ask_each(&copies, &request).await;
-            if replies.iter().all(|reply| matches!(reply, Some(Reply::Committed))) && copies == self.copies() {
-                self.monitor.agree(&self.me, TRANSACTION, tid.to_string(), "commit");
-                for other in copies.keys() {
-                    self.monitor.rely(other, COMMITS, &tid.session(), (tid.clock, 0));
+            let replies = self.call_each(&copies, &request).await;
+            if replies.iter().all(|reply| matches!(reply, Some(Reply::Committed))) && copies == self.active_replicas() {
+                self.monitor.check_agreement(&self.node_id, TRANSACTION, tid.to_string(), "commit");
+                for replica_id in copies.keys() {
+                    self.monitor.record_acknowledged(replica_id, COMMITS, &tid.session(), (tid.clock, 0));
                 }
                 return;
             }
-            tokio::time::sleep(AGAIN).await;
+            tokio::time::sleep(RETRY_DELAY).await;
         }
     }
 
     /// `mnesia:dirty_update_counter/2` in a `sync_dirty` activity: every active copy counts for itself, and nothing is locked.
-    async fn count(&self, code: &str) {
+    async fn count_redirect(&self, code: &str) {
         let tid = self.begin();
         while !matches!(self.lock(&tid, &Mode::Dirty).await, Reply::Granted) {
-            tokio::time::sleep(self.pause()).await;
+            tokio::time::sleep(self.random_backoff()).await;
         }
         self.commit_everywhere(&tid, &[Write::Count(code.into())]).await;
         self.end(&tid);
@@ -226,15 +226,15 @@ impl Replica {
         if !self.is_running() {
             return match command {
                 // Deliberate bug in `tables-early-start`.
-                Command::Follow { code } if !self.rules.keep(Rule::LoadFirst) => {
+                Command::Follow { code } if !self.rules.enforces(Rule::LoadFirst) => {
                     Ok(Outcome::Target(self.state().tables.link(code).url))
                 }
                 _ => Err(Unavailable::NoEffect(NOT_LOADED.into())),
             };
         }
-        let outcome = self.transaction(command).await?;
+        let outcome = self.run_transaction(command).await?;
         if let (Command::Follow { code }, Outcome::Target(Some(_))) = (command, &outcome) {
-            self.count(code).await;
+            self.count_redirect(code).await;
         }
         Ok(outcome)
     }
@@ -243,13 +243,13 @@ impl Replica {
 impl Execute for Replica {
     /// Runs to its end whatever becomes of the client: a coordinator that stopped halfway would keep its locks.
     async fn execute(&self, command: Command) -> Result<Outcome, Unavailable> {
-        let (sender, answer) = oneshot::channel();
+        let (sender, receiver) = oneshot::channel();
         let this = self.clone();
         spawn(async move {
             // The client may have gone.
-            let _gone = sender.send(this.run(&command).await);
+            let _send_result = sender.send(this.run(&command).await);
         });
-        answer.await.unwrap_or_else(|_| Err(Unavailable::MayTakeEffect("the coordinator ended".into())))
+        receiver.await.unwrap_or_else(|_| Err(Unavailable::MayTakeEffect("the coordinator ended".into())))
     }
 
     /// `mnesia:dirty_read/1`.

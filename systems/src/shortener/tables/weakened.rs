@@ -1,13 +1,15 @@
 //! Weakened variants of `tables`: each leaves one rule out, and claims what it can't hold any more.
 
-use super::{ALL, NODES_DOWN, Rule, Rules, TABLES, start};
-use crate::system::story::{CYCLE, Failure, LOST_WRITES, OLD_READS, Story, TORN};
+use super::{CRASH_ONLY_NEMESES, DEFAULT_RULES, Rule, Rules, TABLES, start};
+use crate::system::description::{
+    CYCLE, Failure, LOST_WRITE_ANOMALIES, STALE_READ_ANOMALIES, SystemDescription, TORN_TRANSACTION_ANOMALIES,
+};
 use crate::system::{Claim, Level, System};
 
-const WEAKENED: &[Claim] = &[Claim { level: Level::Linearizable, under: NODES_DOWN, weakened: true }];
+const BUGGY_CLAIMS: &[Claim] = &[Claim { level: Level::Linearizable, under: CRASH_ONLY_NEMESES, weakened: true }];
 
 const fn without(rule: Rule) -> Rules {
-    Rules { left_out: Some(rule), ..ALL }
+    Rules { disabled_rule: Some(rule), ..DEFAULT_RULES }
 }
 
 /// Weakened: whoever starts first decides what is in the tables.
@@ -15,12 +17,12 @@ pub const TABLES_FORCE_LOAD: System = System {
     name: "tables-force-load",
     about: "`tables`, but a starting node force-loads its own tables after half a second (force_load_table)",
     gives_up: "durability: if an outdated node restarts first, the writes that it missed are lost",
-    claims: WEAKENED,
-    story: Story {
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
         mechanism: "This variant is `tables`, except that a starting node waits only half a second for nodes that may \
                     have newer tables. It then force-loads its own replica.",
         failures: &[Failure {
-            anomalies: LOST_WRITES,
+            anomalies: LOST_WRITE_ANOMALIES,
             steps: &[
                 "A node goes down. The other nodes continue to acknowledge writes.",
                 "The other nodes also go down. The first node comes back before them and force-loads its outdated \
@@ -42,8 +44,8 @@ pub const TABLES_DIRTY_READ: System = System {
     name: "tables-dirty-read",
     about: "`tables`, but reads take no locks (dirty_read)",
     gives_up: "isolation: a transaction can see only part of another transaction's writes",
-    claims: WEAKENED,
-    story: Story {
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
         mechanism: "This variant is `tables`, except that a read returns the local value without taking a lock.",
         failures: &[Failure {
             anomalies: &[
@@ -75,11 +77,11 @@ pub const TABLES_LOCAL_LOCK: System = System {
     name: "tables-local-lock",
     about: "`tables`, but a write locks only the local replica",
     gives_up: "isolation: transactions on different nodes overwrite each other",
-    claims: WEAKENED,
-    story: Story {
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
         mechanism: "This variant is `tables`, except that a transaction takes write locks only on its local replica.",
         failures: &[Failure {
-            anomalies: TORN,
+            anomalies: TORN_TRANSACTION_ANOMALIES,
             steps: &[
                 "Two nodes run transactions on the same record. Each node locks its local replica and reads the same \
                  old value.",
@@ -100,11 +102,11 @@ pub const TABLES_NO_SYNC: System = System {
     name: "tables-no-sync",
     about: "`tables` without fsync on commit, like `mnesia:transaction/1` without `sync_log/0`",
     gives_up: "durability: recent commits are lost when all nodes lose power",
-    claims: WEAKENED,
-    story: Story {
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
         mechanism: "This variant is `tables`, except that a commit is appended to the log without an fsync.",
         failures: &[Failure {
-            anomalies: LOST_WRITES,
+            anomalies: LOST_WRITE_ANOMALIES,
             steps: &[
                 "A commit is acknowledged before any replica has synced it to disk.",
                 "[if power-loss] Nodes lose power and restart without the commit.",
@@ -123,11 +125,11 @@ pub const TABLES_EARLY_START: System = System {
     name: "tables-early-start",
     about: "`tables`, but a restarted node serves reads before it has loaded the latest tables",
     gives_up: "fresh reads: a node briefly returns stale data after a restart",
-    claims: WEAKENED,
-    story: Story {
+    claims: BUGGY_CLAIMS,
+    story: SystemDescription {
         mechanism: "This variant is `tables`, except that reads do not wait for the tables to load.",
         failures: &[Failure {
-            anomalies: OLD_READS,
+            anomalies: STALE_READ_ANOMALIES,
             steps: &[
                 "The running nodes accept writes while another node is down or still starting.",
                 "The starting node serves a read from its own disk, which has none of these writes.",

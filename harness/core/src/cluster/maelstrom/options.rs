@@ -10,7 +10,7 @@ use serde_json::json;
 
 pub use super::topology::Topology;
 use crate::cluster::ProgramCluster;
-use crate::cluster::template::{OfNode, Template};
+use crate::cluster::template::{NodeContext, Template};
 
 /// What the clients do.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum)]
@@ -113,19 +113,20 @@ fn ten_seconds() -> u64 {
 }
 
 /// The usual interval between faults, which the nemeses of netsplit's own are drawn for.
-const USUAL_INTERVAL_MS: u64 = 10_000;
+const DEFAULT_INTERVAL_MS: u64 = 10_000;
 
 /// Between nodes a message is late by up to this, so that the next one may overtake it: the network promises no order.
 const JITTER_MS: u64 = 10;
 
 /// So many requests of a client fit into a second of the usual steps.
-const MOST_PER_CLIENT: u64 = 30;
+const MAX_RATE_PER_CLIENT: u64 = 30;
 
 /// What a link between nodes takes at least: a usual step of the simulation.
-const LEAST_LATENCY_MS: u64 = 5;
+const MIN_LATENCY_MS: u64 = 5;
 
 /// The fault families that its nodes have to live with: the network may do anything but double or damage a message, and no node stops.
-pub const TOLERATED: &[&str] = &["none", "partition", "one-way", "flapping", "slow", "loss", "reordering", "pause"];
+pub const TOLERATED_FAMILIES: &[&str] =
+    &["none", "partition", "one-way", "flapping", "slow", "loss", "reordering", "pause"];
 
 impl Kind {
     /// Whether what its clients see at the end counts, when nodes have had time to agree.
@@ -134,7 +135,7 @@ impl Kind {
     }
 
     /// How long the nodes have for that.
-    pub fn quiet(self) -> Duration {
+    pub fn quiet_period(self) -> Duration {
         Duration::from_secs(if self.converges() { 10 } else { 0 })
     }
 }
@@ -160,8 +161,8 @@ impl Maelstrom {
 
     /// The program of `command`, on so many nodes. Panics if there is no word in the command.
     pub fn cluster(self, command: &[String], nodes: usize) -> ProgramCluster {
-        let quiet = humantime::format_duration(self.workload.quiet()).to_string();
-        let command: Vec<Template<OfNode>> = command.iter().map(|word| Template::literal(word)).collect();
+        let quiet = humantime::format_duration(self.workload.quiet_period()).to_string();
+        let command: Vec<Template<NodeContext>> = command.iter().map(|word| Template::literal(word)).collect();
         let cluster = json!({ "command": command, "nodes": nodes, "start": "1s", "quiet": quiet, "maelstrom": self });
         serde_json::from_value(cluster).expect("only `command` is required")
     }
@@ -181,7 +182,7 @@ impl Maelstrom {
 
     /// The step of the simulation: shorter where clients ask so often that they would wait for it.
     pub fn tick_ms(rate: u32, clients: usize) -> u64 {
-        if u64::from(rate) > MOST_PER_CLIENT * clients as u64 { Self::SHORT_TICK_MS } else { LEAST_LATENCY_MS }
+        if u64::from(rate) > MAX_RATE_PER_CLIENT * clients as u64 { Self::SHORT_TICK_MS } else { MIN_LATENCY_MS }
     }
 
     /// How long a client waits for an answer.
@@ -195,55 +196,56 @@ impl Maelstrom {
     /// What the link between two nodes takes.
     pub fn link_ms(&self) -> u64 {
         match self.latency_dist {
-            Spread::Constant => self.latency_ms.next_multiple_of(LEAST_LATENCY_MS).max(LEAST_LATENCY_MS),
-            _ => LEAST_LATENCY_MS,
+            Spread::Constant => self.latency_ms.next_multiple_of(MIN_LATENCY_MS).max(MIN_LATENCY_MS),
+            _ => MIN_LATENCY_MS,
         }
     }
 
     /// How long the healthy times between faults are, in thousandths of the usual.
     pub fn calm_permille(&self) -> u32 {
-        u32::try_from(self.nemesis_interval_ms * 1000 / USUAL_INTERVAL_MS).unwrap_or(u32::MAX)
+        u32::try_from(self.nemesis_interval_ms * 1000 / DEFAULT_INTERVAL_MS).unwrap_or(u32::MAX)
     }
 
     /// How long a message waits before it enters its link: what the link itself does not take. `to_node` is false for services, whose
     /// links take the least.
-    pub fn wait(&self, dice: &mut ChaCha8Rng, to_node: bool) -> Duration {
+    pub fn sample_send_delay(&self, rng: &mut ChaCha8Rng, to_node: bool) -> Duration {
         let mean_us = self.latency_ms * 1000;
-        let drawn_us = match self.latency_dist {
+        let latency_us = match self.latency_dist {
             Spread::Constant if to_node => self.link_ms() * 1000,
             Spread::Constant => mean_us,
-            Spread::Uniform => dice.random_range(0..=2 * mean_us),
-            Spread::Exponential => exponential(dice, mean_us),
+            Spread::Uniform => rng.random_range(0..=2 * mean_us),
+            Spread::Exponential => sample_exponential(rng, mean_us),
         };
-        let jitter_us = if to_node { dice.random_range(0..=JITTER_MS * 1000) } else { 0 };
-        let link_ms = if to_node { self.link_ms() } else { LEAST_LATENCY_MS };
-        Duration::from_micros((drawn_us + jitter_us).saturating_sub(link_ms * 1000))
+        let jitter_us = if to_node { rng.random_range(0..=JITTER_MS * 1000) } else { 0 };
+        let link_ms = if to_node { self.link_ms() } else { MIN_LATENCY_MS };
+        Duration::from_micros((latency_us + jitter_us).saturating_sub(link_ms * 1000))
     }
 }
 
 /// A number of this mean, at most ten times as large, without a logarithm, which not every machine computes alike: the number of
 /// hundredths of the mean that pass before something of that chance happens.
-fn exponential(dice: &mut ChaCha8Rng, mean: u64) -> u64 {
-    let hundredths = (0..1000).take_while(|_| !dice.random_ratio(1, 100)).count() as u64;
+fn sample_exponential(rng: &mut ChaCha8Rng, mean: u64) -> u64 {
+    let hundredths = (0..1000).take_while(|_| !rng.random_ratio(1, 100)).count() as u64;
     mean * hundredths / 100
 }
 
 #[cfg(test)]
 mod tests {
-    use netsplit_runtime::node::dice::dice;
+    use netsplit_runtime::node::dice::labeled_rng;
 
     use super::*;
 
     #[test]
-    fn latencies_have_their_mean_and_messages_may_overtake_one_another() {
+    fn latencies_match_the_mean_and_allow_reordering() {
         for latency_dist in [Spread::Constant, Spread::Uniform, Spread::Exponential] {
             let options = Maelstrom { latency_ms: 100, latency_dist, ..Maelstrom::new(Kind::Broadcast) };
-            let mut dice = dice(1, "latency");
-            let link = Duration::from_millis(options.link_ms());
-            let waits: Vec<Duration> = (0..2000).map(|_| link + options.wait(&mut dice, true)).collect();
-            let mean_ms = waits.iter().sum::<Duration>().as_millis() / 2000;
+            let mut rng = labeled_rng(1, "latency");
+            let link_latency = Duration::from_millis(options.link_ms());
+            let latencies: Vec<Duration> =
+                (0..2000).map(|_| link_latency + options.sample_send_delay(&mut rng, true)).collect();
+            let mean_ms = latencies.iter().sum::<Duration>().as_millis() / 2000;
             assert!((95..=115).contains(&mean_ms), "{latency_dist:?}: {mean_ms} ms");
-            assert!(waits.windows(2).any(|pair| pair[1] + Duration::from_millis(5) < pair[0]), "{latency_dist:?}");
+            assert!(latencies.windows(2).any(|pair| pair[1] + Duration::from_millis(5) < pair[0]), "{latency_dist:?}");
         }
     }
 }

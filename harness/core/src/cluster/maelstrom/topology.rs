@@ -27,20 +27,20 @@ pub enum Topology {
 
 impl Topology {
     /// The neighbours of each node.
-    pub fn of<'n>(self, nodes: &[&'n str]) -> BTreeMap<&'n str, Vec<&'n str>> {
+    pub fn neighbors<'n>(self, nodes: &[&'n str]) -> BTreeMap<&'n str, Vec<&'n str>> {
         let count = nodes.len();
         let side = (1..=count).find(|side| side * side >= count).unwrap_or(1);
-        let tree = |branches: usize, a: usize, b: usize| b > 0 && (b - 1) / branches == a;
-        let follows = |a: usize, b: usize| match self {
+        let is_parent = |branches: usize, a: usize, b: usize| b > 0 && (b - 1) / branches == a;
+        let has_edge = |a: usize, b: usize| match self {
             Topology::Grid => b == a + side || b == a + 1 && !b.is_multiple_of(side),
             Topology::Line => b == a + 1,
-            Topology::Tree | Topology::Tree2 => tree(2, a, b),
-            Topology::Tree3 => tree(3, a, b),
-            Topology::Tree4 => tree(4, a, b),
+            Topology::Tree | Topology::Tree2 => is_parent(2, a, b),
+            Topology::Tree3 => is_parent(3, a, b),
+            Topology::Tree4 => is_parent(4, a, b),
             Topology::Total => a < b,
         };
-        let neighbours = |a: usize| (0..count).filter(move |&b| follows(a, b) || follows(b, a)).map(|b| nodes[b]);
-        nodes.iter().enumerate().map(|(at, node)| (*node, neighbours(at).collect())).collect()
+        let neighbors_of = |a: usize| (0..count).filter(move |&b| has_edge(a, b) || has_edge(b, a)).map(|b| nodes[b]);
+        nodes.iter().enumerate().map(|(index, node)| (*node, neighbors_of(index).collect())).collect()
     }
 }
 
@@ -49,11 +49,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_shape_has_its_neighbours() {
+    fn each_topology_has_the_expected_neighbors() {
         let nodes = ["n0", "n1", "n2", "n3", "n4"];
-        let of_first_and_fourth = |topology: Topology| {
-            let all = topology.of(&nodes);
-            (all["n0"].join(" "), all["n3"].join(" "))
+        let first_and_fourth_neighbors = |topology: Topology| {
+            let neighbors = topology.neighbors(&nodes);
+            (neighbors["n0"].join(" "), neighbors["n3"].join(" "))
         };
         for (topology, first, fourth) in [
             (Topology::Grid, "n1 n3", "n0 n4"),
@@ -62,7 +62,7 @@ mod tests {
             (Topology::Tree4, "n1 n2 n3 n4", "n0"),
             (Topology::Total, "n1 n2 n3 n4", "n0 n1 n2 n4"),
         ] {
-            assert_eq!(of_first_and_fourth(topology), (first.to_owned(), fourth.to_owned()), "{topology:?}");
+            assert_eq!(first_and_fourth_neighbors(topology), (first.to_owned(), fourth.to_owned()), "{topology:?}");
         }
     }
 }

@@ -10,17 +10,17 @@ use crate::unknown::resolve_fault_alias;
 
 /// The names of all kinds.
 pub(super) fn kinds() -> &'static [&'static str] {
-    expected(&[("fault", "?")])
+    expected_names(&[("fault", "?")])
 }
 
 /// Nemeses whose fault has another name in a schedule, as `(nemesis, kind)`.
-const KINDS_OF_NEMESES: [(&str, &str); 4] =
+const NEMESIS_TO_KIND: [(&str, &str); 4] =
     [("partition", "cut"), ("flapping", "flap"), ("bandwidth", "throttle"), ("bit-flip", "flip-bit")];
 
 /// Returns the kind of fault that a name or an alias stands for.
 pub(super) fn resolve_kind(name: &str) -> Option<&'static str> {
     let name = resolve_fault_alias(name);
-    let name = KINDS_OF_NEMESES.iter().find(|(nemesis, _)| *nemesis == name).map_or(name, |(_, kind)| kind);
+    let name = NEMESIS_TO_KIND.iter().find(|(nemesis, _)| *nemesis == name).map_or(name, |(_, kind)| kind);
     kinds().iter().copied().find(|kind| *kind == name)
 }
 
@@ -31,13 +31,13 @@ pub(super) fn resolve_key(key: &str) -> &str {
 
 /// Returns whether any kind of fault has a field with this key.
 pub(super) fn is_field(key: &str) -> bool {
-    let mut all = kinds().iter().flat_map(|kind| fields(kind));
-    all.any(|field| field.strip_suffix(super::MILLISECONDS).unwrap_or(field) == key)
+    let mut all_fields = kinds().iter().flat_map(|kind| fields(kind));
+    all_fields.any(|field| field.strip_suffix(super::MS_SUFFIX).unwrap_or(field) == key)
 }
 
 /// The names of the fields of a kind.
 pub(super) fn fields(kind: &str) -> &'static [&'static str] {
-    expected(&[("fault", kind), ("?", "")])
+    expected_names(&[("fault", kind), ("?", "")])
 }
 
 /// The field of a kind that is written beside its name.
@@ -46,34 +46,34 @@ pub(super) fn main_field(kind: &str) -> Option<&'static str> {
 }
 
 /// What is expected in the place of the first thing that is not.
-fn expected(fault: &[(&str, &str)]) -> &'static [&'static str] {
-    let unknown = Fault::deserialize(MapDeserializer::new(fault.iter().copied()));
-    unknown.err().map_or(&[], |Expected(names)| names)
+fn expected_names(fault: &[(&str, &str)]) -> &'static [&'static str] {
+    let result = Fault::deserialize(MapDeserializer::new(fault.iter().copied()));
+    result.err().map_or(&[], |ExpectedNames(names)| names)
 }
 
 /// An error that remembers which names would have been right.
 #[derive(Debug)]
-struct Expected(&'static [&'static str]);
+struct ExpectedNames(&'static [&'static str]);
 
-impl fmt::Display for Expected {
+impl fmt::Display for ExpectedNames {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "one of {:?}", self.0)
     }
 }
 
-impl std::error::Error for Expected {}
+impl std::error::Error for ExpectedNames {}
 
-impl serde::de::Error for Expected {
-    fn custom<T: fmt::Display>(_: T) -> Expected {
-        Expected(&[])
+impl serde::de::Error for ExpectedNames {
+    fn custom<T: fmt::Display>(_: T) -> ExpectedNames {
+        ExpectedNames(&[])
     }
 
-    fn unknown_variant(_: &str, expected: &'static [&'static str]) -> Expected {
-        Expected(expected)
+    fn unknown_variant(_: &str, expected: &'static [&'static str]) -> ExpectedNames {
+        ExpectedNames(expected)
     }
 
-    fn unknown_field(_: &str, expected: &'static [&'static str]) -> Expected {
-        Expected(expected)
+    fn unknown_field(_: &str, expected: &'static [&'static str]) -> ExpectedNames {
+        ExpectedNames(expected)
     }
 }
 
@@ -82,7 +82,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn serde_tells_the_kinds_of_faults_and_their_fields() {
+    fn serde_reports_fault_kinds_and_fields() {
         assert!(kinds().contains(&"cut") && kinds().contains(&"power-loss"), "{:?}", kinds());
         assert_eq!(fields("cut"), ["kind", "sides"]);
         assert_eq!(main_field("cut"), Some("sides"));

@@ -25,23 +25,25 @@ use std::collections::BTreeMap;
 
 use netsplit_nemesis::Schedule;
 
-pub use read::{BadSchedule, read};
+#[doc(hidden)]
+pub use crate::compat::in_plan_schedule::*;
+pub use read::{ScheduleError, read};
 pub use write::write;
 
 /// What a file says of a run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct ByHand {
+pub struct ScheduleFile {
     /// The faults.
     pub schedule: Schedule,
     /// How long a sync takes on nodes whose disks are slower than usual, in milliseconds.
     pub syncs_ms: BTreeMap<String, u64>,
 }
 
-/// The table of [`ByHand::syncs_ms`].
-const DISKS: &str = "disks";
+/// The table of [`ScheduleFile::syncs_ms`].
+const DISKS_TABLE: &str = "disks";
 
 /// Fields of faults that hold names of hosts. The first that a fault has is written beside its name: `crash = ["n1"]`.
 const HOST_FIELDS: [&str; 5] = ["sides", "links", "hosts", "from", "to"];
 
 /// Fields that end so are written as durations, without it.
-const MILLISECONDS: &str = "_ms";
+const MS_SUFFIX: &str = "_ms";

@@ -11,14 +11,14 @@ use toml::Spanned;
 use toml::de::{DeString, DeTable, DeValue};
 
 use super::kinds::{fields, is_field, kinds, main_field, resolve_key, resolve_kind};
-use super::{ByHand, DISKS, HOST_FIELDS, MILLISECONDS};
-use crate::unknown::{NameError, explain_toml_error, meant, unknown_name};
+use super::{DISKS_TABLE, HOST_FIELDS, MS_SUFFIX, ScheduleFile};
+use crate::unknown::{NameError, did_you_mean, explain_toml_error, unknown_name_message};
 use crate::untrusted;
 
 /// What is wrong with a file, and in which line.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("line {line}: {reason}")]
-pub struct BadSchedule {
+pub struct ScheduleError {
     /// Counted from one.
     pub line: usize,
     /// What, and what to do.
@@ -27,33 +27,33 @@ pub struct BadSchedule {
 
 /// Reads the file `text` for the hosts of `cluster` and a main phase of `length`. The steps are numbered in the order of
 /// their beginnings.
-pub fn read(text: &str, cluster: &Cluster, length: Duration) -> Result<ByHand, BadSchedule> {
-    let reader = Reader { text, cluster, hosts: named(cluster), length };
-    let mut by_hand = reader.file()?;
-    by_hand.schedule.sort_by_key(|step| step.at_ms);
-    for (id, step) in (0..).zip(&mut by_hand.schedule) {
+pub fn read(text: &str, cluster: &Cluster, length: Duration) -> Result<ScheduleFile, ScheduleError> {
+    let reader = Parser { text, cluster, hosts: valid_target_names(cluster), length };
+    let mut schedule_file = reader.parse_file()?;
+    schedule_file.schedule.sort_by_key(|step| step.at_ms);
+    for (id, step) in (0..).zip(&mut schedule_file.schedule) {
         step.id = id;
     }
-    Ok(by_hand)
+    Ok(schedule_file)
 }
 
 /// Every name that a fault may have: the hosts', and the words for whom a run shows.
-fn named(cluster: &Cluster) -> Vec<String> {
-    let mut names = cluster.everyone();
+fn valid_target_names(cluster: &Cluster) -> Vec<String> {
+    let mut names = cluster.hosts_with_clients();
     names.extend([LEADER, NEXT_LEADER, SENDER, RECEIVER].map(ToOwned::to_owned));
     names
 }
 
 /// The entry of a fault that waits for a sync.
-const MID_SYNC: &str = "mid_sync";
+const MID_SYNC_KEY: &str = "mid_sync";
 
 /// What a cut does with messages; they wait if nothing is said, as TCP has it.
-const CUT_KIND: &str = "kind";
+const PARTITION_KIND_KEY: &str = "kind";
 
 /// What a fault of any kind can have.
-const OF_EVERY_FAULT: [&str; 3] = ["at", "for", MID_SYNC];
+const COMMON_KEYS: [&str; 3] = ["at", "for", MID_SYNC_KEY];
 
-struct Reader<'t> {
+struct Parser<'t> {
     text: &'t str,
     cluster: &'t Cluster,
     hosts: Vec<String>,
@@ -62,148 +62,154 @@ struct Reader<'t> {
 
 type Entry<'t> = (&'t str, &'t Spanned<DeValue<'t>>);
 
-impl Reader<'_> {
-    fn file(&self) -> Result<ByHand, BadSchedule> {
+impl Parser<'_> {
+    fn parse_file(&self) -> Result<ScheduleFile, ScheduleError> {
         let file = DeTable::parse(self.text)
-            .map_err(|error| self.bad(&error.span().unwrap_or_default(), error.message().to_owned()))?;
-        let mut by_hand = ByHand::default();
+            .map_err(|error| self.error_at(&error.span().unwrap_or_default(), error.message().to_owned()))?;
+        let mut schedule_file = ScheduleFile::default();
         for (name, value) in file.get_ref() {
             match (name.get_ref().as_ref(), value.get_ref()) {
                 ("fault", DeValue::Array(faults)) => {
                     for fault in faults {
                         let DeValue::Table(table) = fault.get_ref() else {
-                            return Err(
-                                self.bad(&fault.span(), "expected a table; begin each fault with `[[fault]]`".into())
-                            );
+                            return Err(self.error_at(
+                                &fault.span(),
+                                "expected a table; begin each fault with `[[fault]]`".into(),
+                            ));
                         };
-                        by_hand.schedule.push(self.step(&fault.span(), table)?);
+                        schedule_file.schedule.push(self.parse_step(&fault.span(), table)?);
                     }
                 }
-                (DISKS, DeValue::Table(disks)) => by_hand.syncs_ms = self.disks(disks)?,
+                (DISKS_TABLE, DeValue::Table(disks)) => schedule_file.syncs_ms = self.parse_disks(disks)?,
                 (other, _) => {
-                    let meant = meant(other, ["fault", DISKS].into_iter().filter(|key| *key != other));
+                    let suggestion =
+                        did_you_mean(other, ["fault", DISKS_TABLE].into_iter().filter(|key| *key != other));
                     let reason = format!(
-                        "unexpected key `{}`{meant}; a schedule consists of `[[fault]]` tables and an optional `[disks]` table",
-                        shown(other)
+                        "unexpected key `{}`{suggestion}; a schedule consists of `[[fault]]` tables and an optional `[disks]` table",
+                        sanitize_name(other)
                     );
-                    return Err(self.bad(&name.span(), reason));
+                    return Err(self.error_at(&name.span(), reason));
                 }
             }
         }
-        Ok(by_hand)
+        Ok(schedule_file)
     }
 
-    fn disks(&self, disks: &DeTable<'_>) -> Result<BTreeMap<String, u64>, BadSchedule> {
-        let sync = |(name, value): (&Spanned<DeString<'_>>, &Spanned<DeValue<'_>>)| {
+    fn parse_disks(&self, disks: &DeTable<'_>) -> Result<BTreeMap<String, u64>, ScheduleError> {
+        let parse_entry = |(name, value): (&Spanned<DeString<'_>>, &Spanned<DeValue<'_>>)| {
             let (node, hosts) = (name.get_ref().as_ref(), self.cluster.hosts());
-            if !hosts.iter().any(|known| known == node) {
-                return Err(self.bad(&name.span(), unknown_host(node, &hosts)));
+            if !hosts.iter().any(|host| host == node) {
+                return Err(self.error_at(&name.span(), unknown_host(node, &hosts)));
             }
-            Ok((node.to_owned(), milliseconds(self.duration(node, value)?)))
+            Ok((node.to_owned(), to_millis(self.parse_duration(node, value)?)))
         };
-        disks.iter().map(sync).collect()
+        disks.iter().map(parse_entry).collect()
     }
 
-    fn step(&self, whole: &Range<usize>, table: &DeTable<'_>) -> Result<Step, BadSchedule> {
+    fn parse_step(&self, table_span: &Range<usize>, table: &DeTable<'_>) -> Result<Step, ScheduleError> {
         let entries: Vec<Entry<'_>> = table.iter().map(|(name, value)| (resolve_key(name.get_ref()), value)).collect();
         self.check_keys(&entries)?;
-        let at = self.time(whole, &entries, "at", "the start time")?;
-        let lasts = self.time(whole, &entries, "for", "the duration")?;
-        if at >= self.length {
+        let start = self.required_duration(table_span, &entries, "at", "the start time")?;
+        let duration = self.required_duration(table_span, &entries, "for", "the duration")?;
+        if start >= self.length {
             let reason = format!(
                 "the fault starts at {}, but the main phase ends at {}; start the fault earlier, or increase --duration",
-                humantime::format_duration(at),
+                humantime::format_duration(start),
                 humantime::format_duration(self.length)
             );
-            return Err(self.bad(&entry(&entries, "at").map_or(whole.clone(), |(_, at)| at.span()), reason));
+            return Err(self
+                .error_at(&find_entry(&entries, "at").map_or(table_span.clone(), |(_, start)| start.span()), reason));
         }
-        let mid_sync = self.mid_sync(&entries)?;
-        let fault = self.fault(whole, &entries)?;
-        if let Some(flaw) = fault.flaw(self.cluster) {
-            return Err(self.bad(whole, format!("the fault {flaw}")));
+        let mid_sync = self.parse_mid_sync(&entries)?;
+        let fault = self.parse_fault(table_span, &entries)?;
+        if let Some(error) = fault.validation_error(self.cluster) {
+            return Err(self.error_at(table_span, format!("the fault {error}")));
         }
-        Ok(Step { id: 0, at_ms: milliseconds(at), lasts_ms: milliseconds(lasts), mid_sync, fault })
+        Ok(Step { id: 0, at_ms: to_millis(start), lasts_ms: to_millis(duration), mid_sync, fault })
     }
 
     /// Rejects a fault that is named twice, and a misspelled `at` or `for`, which would otherwise be reported as missing.
-    fn check_keys(&self, entries: &[Entry<'_>]) -> Result<(), BadSchedule> {
-        let missing: Vec<&str> = ["at", "for"].into_iter().filter(|key| entry(entries, key).is_none()).collect();
+    fn check_keys(&self, entries: &[Entry<'_>]) -> Result<(), ScheduleError> {
+        let missing: Vec<&str> = ["at", "for"].into_iter().filter(|key| find_entry(entries, key).is_none()).collect();
         for (index, (name, value)) in entries.iter().enumerate() {
-            if entry(&entries[..index], name).is_some() {
+            if find_entry(&entries[..index], name).is_some() {
                 let reason = format!("two keys of this table name the fault `{name}`; remove one of them");
-                return Err(self.bad(&value.span(), reason));
+                return Err(self.error_at(&value.span(), reason));
             }
-            let is_known =
-                *name == "fault" || OF_EVERY_FAULT.contains(name) || kinds().contains(name) || is_field(name);
-            let meant = meant(name, missing.iter().copied());
-            if !is_known && !meant.is_empty() {
-                return Err(self.bad(&value.span(), format!("unknown key `{}`{meant}", shown(name))));
+            let is_known = *name == "fault" || COMMON_KEYS.contains(name) || kinds().contains(name) || is_field(name);
+            let suggestion = did_you_mean(name, missing.iter().copied());
+            if !is_known && !suggestion.is_empty() {
+                return Err(self.error_at(&value.span(), format!("unknown key `{}`{suggestion}", sanitize_name(name))));
             }
         }
         Ok(())
     }
 
-    fn time(
+    fn required_duration(
         &self,
-        whole: &Range<usize>,
+        table_span: &Range<usize>,
         entries: &[Entry<'_>],
         name: &str,
-        what: &str,
-    ) -> Result<Duration, BadSchedule> {
-        let Some((_, value)) = entry(entries, name) else {
-            return Err(self.bad(
-                whole,
-                format!("the required key `{name}` ({what}) is missing; add it, such as `{name} = \"2s\"`"),
+        description: &str,
+    ) -> Result<Duration, ScheduleError> {
+        let Some((_, value)) = find_entry(entries, name) else {
+            return Err(self.error_at(
+                table_span,
+                format!("the required key `{name}` ({description}) is missing; add it, such as `{name} = \"2s\"`"),
             ));
         };
-        self.duration(name, value)
+        self.parse_duration(name, value)
     }
 
-    fn mid_sync(&self, entries: &[Entry<'_>]) -> Result<bool, BadSchedule> {
-        let Some((_, value)) = entry(entries, MID_SYNC) else { return Ok(false) };
-        value.get_ref().as_bool().ok_or_else(|| self.bad(&value.span(), format!("`{MID_SYNC}` must be true or false")))
+    fn parse_mid_sync(&self, entries: &[Entry<'_>]) -> Result<bool, ScheduleError> {
+        let Some((_, value)) = find_entry(entries, MID_SYNC_KEY) else { return Ok(false) };
+        value
+            .get_ref()
+            .as_bool()
+            .ok_or_else(|| self.error_at(&value.span(), format!("`{MID_SYNC_KEY}` must be true or false")))
     }
 
-    fn duration(&self, name: &str, value: &Spanned<DeValue<'_>>) -> Result<Duration, BadSchedule> {
+    fn parse_duration(&self, name: &str, value: &Spanned<DeValue<'_>>) -> Result<Duration, ScheduleError> {
         let parsed = value.get_ref().as_str().and_then(|text| humantime::parse_duration(text).ok());
-        let whole =
+        let validated =
             parsed.filter(|time| time.as_millis() <= u128::from(u32::MAX) && time.subsec_nanos() % 1_000_000 == 0);
-        whole.ok_or_else(|| {
+        validated.ok_or_else(|| {
             let reason = format!("`{name}` must be a duration in whole milliseconds, such as \"2s\" or \"1s 500ms\"");
-            self.bad(&value.span(), reason)
+            self.error_at(&value.span(), reason)
         })
     }
 
     /// The entries but its times, in serde's form of a fault.
-    fn fault(&self, whole: &Range<usize>, entries: &[Entry<'_>]) -> Result<Fault, BadSchedule> {
-        let kind = self.kind(whole, entries)?;
+    fn parse_fault(&self, table_span: &Range<usize>, entries: &[Entry<'_>]) -> Result<Fault, ScheduleError> {
+        let kind = self.parse_kind(table_span, entries)?;
         let mut fault = Map::from_iter([("fault".to_owned(), json!(kind))]);
         for (name, value) in entries {
-            if OF_EVERY_FAULT.contains(name) || *name == "fault" {
+            if COMMON_KEYS.contains(name) || *name == "fault" {
                 continue;
             }
             let field = if *name == kind { main_field(kind).unwrap_or(name) } else { name };
-            let in_ms = format!("{field}{MILLISECONDS}");
-            if fields(kind).contains(&in_ms.as_str()) {
-                fault.insert(in_ms, json!(milliseconds(self.duration(name, value)?)));
+            let ms_field = format!("{field}{MS_SUFFIX}");
+            if fields(kind).contains(&ms_field.as_str()) {
+                fault.insert(ms_field, json!(to_millis(self.parse_duration(name, value)?)));
             } else if fields(kind).contains(&field) {
-                let value = self.value(value, HOST_FIELDS.contains(&field))?;
+                let value = self.to_json(value, HOST_FIELDS.contains(&field))?;
                 // One host needs no list around it.
                 let value = if HOST_FIELDS.contains(&field) && value.is_string() { json!([value]) } else { value };
                 fault.insert(field.to_owned(), value);
             } else if kinds().contains(name) {
                 let reason =
                     format!("`{kind}` and `{name}` are two faults; move `{name}` to its own `[[fault]]` table");
-                return Err(self.bad(&value.span(), reason));
+                return Err(self.error_at(&value.span(), reason));
             } else {
-                let known = fields(kind).iter().map(|field| field.strip_suffix(MILLISECONDS).unwrap_or(field));
-                let known: Vec<&str> = known.chain(OF_EVERY_FAULT).collect();
-                let reason = unknown_name(("key", &format!("keys for `{kind}`")), &shown(name), &known);
-                return Err(self.bad(&value.span(), reason));
+                let valid_keys = fields(kind).iter().map(|field| field.strip_suffix(MS_SUFFIX).unwrap_or(field));
+                let valid_keys: Vec<&str> = valid_keys.chain(COMMON_KEYS).collect();
+                let reason =
+                    unknown_name_message(("key", &format!("keys for `{kind}`")), &sanitize_name(name), &valid_keys);
+                return Err(self.error_at(&value.span(), reason));
             }
         }
-        if fields(kind).contains(&CUT_KIND) {
-            fault.entry(CUT_KIND).or_insert_with(|| json!(CutKind::Stall));
+        if fields(kind).contains(&PARTITION_KIND_KEY) {
+            fault.entry(PARTITION_KIND_KEY).or_insert_with(|| json!(CutKind::Stall));
         }
         serde_json::from_value(Value::Object(fault)).map_err(|error| {
             let message = error.to_string();
@@ -215,81 +221,84 @@ impl Reader<'_> {
                 }),
                 _ => None,
             };
-            let reason = untrusted::shown(&explain_toml_error(&message), 500);
-            self.bad(span.as_ref().unwrap_or(whole), format!("invalid `{kind}` fault: {reason}"))
+            let reason = untrusted::sanitize(&explain_toml_error(&message), 500);
+            self.error_at(span.as_ref().unwrap_or(table_span), format!("invalid `{kind}` fault: {reason}"))
         })
     }
 
     /// The kind is one of the names, or the value of `fault`.
-    fn kind<'e>(&self, whole: &Range<usize>, entries: &'e [Entry<'e>]) -> Result<&'e str, BadSchedule> {
-        if let Some((_, value)) = entry(entries, "fault") {
+    fn parse_kind<'e>(&self, table_span: &Range<usize>, entries: &'e [Entry<'e>]) -> Result<&'e str, ScheduleError> {
+        if let Some((_, value)) = find_entry(entries, "fault") {
             let kind = value.get_ref().as_str().unwrap_or_default();
             return resolve_kind(kind).ok_or_else(|| self.unknown_kind(&value.span(), kind));
         }
         if let Some((kind, _)) = entries.iter().find(|(name, _)| kinds().contains(name)) {
             return Ok(kind);
         }
-        let mut others = entries.iter().filter(|(name, _)| !OF_EVERY_FAULT.contains(name));
-        match others.clone().find(|(name, _)| !is_field(name)).or_else(|| others.next()) {
+        let mut other_entries = entries.iter().filter(|(name, _)| !COMMON_KEYS.contains(name));
+        match other_entries.clone().find(|(name, _)| !is_field(name)).or_else(|| other_entries.next()) {
             Some((name, value)) => Err(self.unknown_kind(&value.span(), name)),
-            None => Err(self.bad(whole, format!("the table names no fault; add one of these keys: {}", list(kinds())))),
+            None => Err(self.error_at(
+                table_span,
+                format!("the table names no fault; add one of these keys: {}", format_list(kinds())),
+            )),
         }
     }
 
-    fn unknown_kind(&self, span: &Range<usize>, kind: &str) -> BadSchedule {
-        self.bad(span, unknown_name(("fault", "faults"), &shown(kind), kinds()))
+    fn unknown_kind(&self, span: &Range<usize>, kind: &str) -> ScheduleError {
+        self.error_at(span, unknown_name_message(("fault", "faults"), &sanitize_name(kind), kinds()))
     }
 
     /// A value in JSON; where hosts are named, only hosts that there are.
-    fn value(&self, value: &Spanned<DeValue<'_>>, hosts: bool) -> Result<Value, BadSchedule> {
+    fn to_json(&self, value: &Spanned<DeValue<'_>>, is_host_field: bool) -> Result<Value, ScheduleError> {
         Ok(match value.get_ref() {
-            DeValue::String(name) if hosts && !self.hosts.iter().any(|host| host == name) => {
-                return Err(self.bad(&value.span(), unknown_host(name, &self.hosts)));
+            DeValue::String(name) if is_host_field && !self.hosts.iter().any(|host| host == name) => {
+                return Err(self.error_at(&value.span(), unknown_host(name, &self.hosts)));
             }
             DeValue::String(text) => json!(text),
-            DeValue::Boolean(yes) => json!(yes),
+            DeValue::Boolean(flag) => json!(flag),
             DeValue::Integer(number) => json!(number.as_str().parse::<i64>().ok()),
             DeValue::Float(number) => json!(number.as_str().parse::<f64>().ok()),
             DeValue::Array(items) => {
-                Value::Array(items.iter().map(|item| self.value(item, hosts)).collect::<Result<_, _>>()?)
+                Value::Array(items.iter().map(|item| self.to_json(item, is_host_field)).collect::<Result<_, _>>()?)
             }
             DeValue::Table(table) => {
-                let fields =
-                    table.iter().map(|(name, value)| Ok((name.get_ref().to_string(), self.value(value, hosts)?)));
+                let fields = table
+                    .iter()
+                    .map(|(name, value)| Ok((name.get_ref().to_string(), self.to_json(value, is_host_field)?)));
                 Value::Object(fields.collect::<Result<_, _>>()?)
             }
             DeValue::Datetime(_) => {
-                return Err(
-                    self.bad(&value.span(), "a date is not valid in a fault; use a duration such as \"2s\"".into())
-                );
+                return Err(self
+                    .error_at(&value.span(), "a date is not valid in a fault; use a duration such as \"2s\"".into()));
             }
         })
     }
 
-    fn bad(&self, span: &Range<usize>, reason: String) -> BadSchedule {
-        let before = self.text.get(..span.start).unwrap_or_default();
-        BadSchedule { line: 1 + before.matches('\n').count(), reason }
+    fn error_at(&self, span: &Range<usize>, reason: String) -> ScheduleError {
+        let preceding_text = self.text.get(..span.start).unwrap_or_default();
+        ScheduleError { line: 1 + preceding_text.matches('\n').count(), reason }
     }
 }
 
-fn entry<'e>(entries: &[Entry<'e>], name: &str) -> Option<Entry<'e>> {
-    entries.iter().find(|(known, _)| *known == name).copied()
+fn find_entry<'e>(entries: &[Entry<'e>], name: &str) -> Option<Entry<'e>> {
+    entries.iter().find(|(key, _)| *key == name).copied()
 }
 
 fn unknown_host(name: &str, hosts: &[String]) -> String {
     // A suggestion would be arbitrary, because all node names are similar.
-    format!("unknown host `{}`; valid hosts: {}", shown(name), hosts.join(", "))
+    format!("unknown host `{}`; valid hosts: {}", sanitize_name(name), hosts.join(", "))
 }
 
-fn milliseconds(time: Duration) -> u64 {
+fn to_millis(time: Duration) -> u64 {
     u64::try_from(time.as_millis()).expect("longer durations were rejected")
 }
 
 /// A name in the file, which may be anything.
-fn shown(name: &str) -> String {
-    untrusted::shown(name, 80)
+fn sanitize_name(name: &str) -> String {
+    untrusted::sanitize(name, 80)
 }
 
-fn list<'n>(names: impl IntoIterator<Item = impl AsRef<str> + 'n>) -> String {
+fn format_list<'n>(names: impl IntoIterator<Item = impl AsRef<str> + 'n>) -> String {
     names.into_iter().map(|name| format!("`{}`", name.as_ref())).collect::<Vec<_>>().join(", ")
 }

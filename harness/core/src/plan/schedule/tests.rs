@@ -5,7 +5,7 @@ use netsplit_nemesis::interleave::INTERLEAVE;
 use netsplit_nemesis::{Cluster, CutKind, Delay, Fault, Step, Target};
 use proptest::prelude::*;
 
-use super::{ByHand, read, write};
+use super::{ScheduleFile, read, write};
 use crate::plan::Config;
 use crate::plan::case::Case;
 use crate::registry::{NEMESES, Registry};
@@ -17,13 +17,13 @@ fn cluster() -> Cluster {
 const LENGTH: Duration = Duration::from_secs(30);
 
 /// Line and reason of what is wrong with `text`.
-fn refusal(text: &str) -> (usize, String) {
-    let bad = read(text, &cluster(), LENGTH).expect_err("the schedule is invalid");
-    (bad.line, bad.reason)
+fn parse_error(text: &str) -> (usize, String) {
+    let error = read(text, &cluster(), LENGTH).expect_err("the schedule is invalid");
+    (error.line, error.reason)
 }
 
 #[test]
-fn a_schedule_is_read_as_it_is_written_by_hand() {
+fn parses_a_hand_written_schedule() {
     let text = "
 # a comment
 [disks]
@@ -48,7 +48,7 @@ for = \"1s\"
 slow = [\"leader\", \"clients\"]
 delay = { uniform = [10, 300] }
 ";
-    let ByHand { schedule, syncs_ms } = read(text, &cluster(), LENGTH).expect("the schedule is valid");
+    let ScheduleFile { schedule, syncs_ms } = read(text, &cluster(), LENGTH).expect("the schedule is valid");
     assert_eq!(syncs_ms.into_iter().collect::<Vec<_>>(), [("n2".to_owned(), 80)]);
     let sides = vec![vec!["n1".to_owned(), "n2".to_owned()], vec!["n3".to_owned()]];
     let power_loss = Fault::PowerLoss { hosts: vec![Target::Host("redis".into())], torn_permille: 0 };
@@ -71,45 +71,46 @@ delay = { uniform = [10, 300] }
 }
 
 #[test]
-fn messages_wait_for_the_end_of_a_cut_that_does_not_say_otherwise() {
+fn partitions_stall_messages_by_default() {
     let text = "[[fault]]\nat = \"1s\"\nfor = \"1s\"\nisolate = \"n1\"\n";
-    let cut = read(text, &cluster(), LENGTH).expect("the schedule is valid").schedule.remove(0);
-    assert_eq!(cut.fault.cut_kind(), Some(CutKind::Stall));
+    let step = read(text, &cluster(), LENGTH).expect("the schedule is valid").schedule.remove(0);
+    assert_eq!(step.fault.partition_kind(), Some(CutKind::Stall));
 }
 
 #[test]
-fn what_is_wrong_is_told_with_its_line_and_what_to_do() {
-    let (line, reason) = refusal("[[fault]]\nat = \"1s\"\nfor = \"1s\"\ncrash = \"n9\"\n");
-    let there_are = "n1, n2, n3, redis, clients, leader, next-leader, sender, receiver";
-    assert!(line == 4 && reason == format!("unknown host `n9`; valid hosts: {there_are}"), "{line}: {reason}");
-    let (line, reason) = refusal("[[fault]]\nat = \"1s\"\nfor = \"1s\"\ncrsh = \"n1\"\n");
+fn errors_include_the_line_and_a_fix() {
+    let (line, reason) = parse_error("[[fault]]\nat = \"1s\"\nfor = \"1s\"\ncrash = \"n9\"\n");
+    let valid_hosts = "n1, n2, n3, redis, clients, leader, next-leader, sender, receiver";
+    assert!(line == 4 && reason == format!("unknown host `n9`; valid hosts: {valid_hosts}"), "{line}: {reason}");
+    let (line, reason) = parse_error("[[fault]]\nat = \"1s\"\nfor = \"1s\"\ncrsh = \"n1\"\n");
     assert!(line == 4 && reason.contains("did you mean `crash`?"), "{line}: {reason}");
-    let (line, reason) = refusal("[[fault]]\nat = \"1s\"\nfor = \"1s\"\ncrash = \"n1\"\npause = \"n2\"\n");
+    let (line, reason) = parse_error("[[fault]]\nat = \"1s\"\nfor = \"1s\"\ncrash = \"n1\"\npause = \"n2\"\n");
     assert!(line == 5 && reason.contains("move `pause` to its own `[[fault]]`"), "{line}: {reason}");
-    let (line, reason) = refusal("\n[[fault]]\nat = \"1s\"\ncrash = \"n1\"\n");
+    let (line, reason) = parse_error("\n[[fault]]\nat = \"1s\"\ncrash = \"n1\"\n");
     assert!(line == 2 && reason.contains("`for` (the duration) is missing"), "{line}: {reason}");
-    let (line, reason) = refusal("[[fault]]\nat = 3\nfor = \"1s\"\ncrash = \"n1\"\n");
+    let (line, reason) = parse_error("[[fault]]\nat = 3\nfor = \"1s\"\ncrash = \"n1\"\n");
     assert!(line == 2 && reason.contains("such as \"2s\""), "{line}: {reason}");
-    let (line, reason) = refusal("[[fault]]\nat = \"1s\"\nfor = \"1s\"\ncut = [[\"n1\"], [\"n2\"]]\nkid = \"drop\"\n");
+    let (line, reason) =
+        parse_error("[[fault]]\nat = \"1s\"\nfor = \"1s\"\ncut = [[\"n1\"], [\"n2\"]]\nkid = \"drop\"\n");
     assert!(line == 5 && reason.contains("`kind`"), "{line}: {reason}");
-    let (line, reason) = refusal("[[fault]]\nat = \"1s\"\nfor = \"1s\"\nskew = \"n1\"\n");
+    let (line, reason) = parse_error("[[fault]]\nat = \"1s\"\nfor = \"1s\"\nskew = \"n1\"\n");
     assert!(line == 1 && reason.contains("`clock` is missing"), "{line}: {reason}");
-    let (line, reason) = refusal("[[fault]]\nat = \"40s\"\nfor = \"1s\"\ncrash = \"n1\"\n");
+    let (line, reason) = parse_error("[[fault]]\nat = \"40s\"\nfor = \"1s\"\ncrash = \"n1\"\n");
     assert!(line == 2 && reason.contains("--duration"), "{line}: {reason}");
-    let (line, reason) = refusal("[[fault]]\nat = \"1s\"\nfor = \"1s\"\n");
+    let (line, reason) = parse_error("[[fault]]\nat = \"1s\"\nfor = \"1s\"\n");
     assert!(line == 1 && reason.contains("`power-loss`"), "{line}: {reason}");
-    let (line, reason) = refusal("[faults]\n");
+    let (line, reason) = parse_error("[faults]\n");
     assert!(line == 1 && reason.contains("[[fault]]"), "{line}: {reason}");
-    let (line, reason) = refusal("[[fault]]\nat = \"1s\"\nfor = \"1s\"\nmid_sync = 1\ncrash = \"n1\"\n");
+    let (line, reason) = parse_error("[[fault]]\nat = \"1s\"\nfor = \"1s\"\nmid_sync = 1\ncrash = \"n1\"\n");
     assert!(line == 4 && reason == "`mid_sync` must be true or false", "{line}: {reason}");
     let (line, reason) =
-        refusal("\n[[fault]]\nat = \"1s\"\nfor = \"1s\"\ncut = [[\"n1\"], [\"n1\"]]\nkind = \"drop\"\n");
+        parse_error("\n[[fault]]\nat = \"1s\"\nfor = \"1s\"\ncut = [[\"n1\"], [\"n1\"]]\nkind = \"drop\"\n");
     assert!(line == 2 && reason == "the fault partitions `n1` from itself", "{line}: {reason}");
-    let (line, reason) = refusal("[disks]\nredis = \"1s\"\nn4 = \"1s\"\n");
+    let (line, reason) = parse_error("[disks]\nredis = \"1s\"\nn4 = \"1s\"\n");
     assert!(line == 3 && reason == "unknown host `n4`; valid hosts: n1, n2, n3, redis", "{line}: {reason}");
-    let (line, reason) = refusal("[disks]\nn1 = 80\n");
+    let (line, reason) = parse_error("[disks]\nn1 = 80\n");
     assert!(line == 2 && reason.contains("such as \"2s\""), "{line}: {reason}");
-    let (line, _) = refusal("[[fault]]\nat = \"1s\nfor = 3");
+    let (line, _) = parse_error("[[fault]]\nat = \"1s\nfor = 3");
     assert_eq!(line, 2);
 }
 
@@ -129,7 +130,7 @@ fn an_alias_gives_the_same_fault() {
         let [alias, name] = [alias, name].map(|keys| read(&one_fault(keys), &cluster(), LENGTH).expect(keys));
         assert_eq!(alias, name);
     }
-    assert!(refusal(&one_fault("kill = 'n1'\ncrash = 'n2'")).1.contains("two keys of this table name the fault"));
+    assert!(parse_error(&one_fault("kill = 'n1'\ncrash = 'n2'")).1.contains("two keys of this table name the fault"));
 }
 
 #[test]
@@ -144,38 +145,38 @@ fn suggests_the_spelling_of_a_key_a_fault_or_a_value() {
         ("[[fault]]\nat = '1s'\nduration = '1s'\ncrash = 'n1'".into(), 3, "for"),
         ("[[faults]]".into(), 1, "fault"),
     ] {
-        let (actual_line, reason) = refusal(&text);
+        let (actual_line, reason) = parse_error(&text);
         let suggestion = format!("(did you mean `{expected}`?)");
         assert!(actual_line == line && reason.contains(&suggestion), "{text}: line {actual_line}: {reason}");
     }
 }
 
 #[test]
-fn orders_of_threads_read_back_as_they_were_written() {
+fn interleave_fault_round_trips() {
     let fault = Fault::Interleave { hosts: vec![Target::Host("n1".into())], order: 7 };
     let schedule = vec![Step { id: 0, at_ms: 1000, lasts_ms: 2000, mid_sync: false, fault }];
-    let by_hand = ByHand { schedule, syncs_ms: BTreeMap::new() };
-    assert_eq!(read(&write(&by_hand), &cluster(), LENGTH), Ok(by_hand));
+    let schedule_file = ScheduleFile { schedule, syncs_ms: BTreeMap::new() };
+    assert_eq!(read(&write(&schedule_file), &cluster(), LENGTH), Ok(schedule_file));
 }
 
 proptest! {
     #[test]
-    fn what_was_written_reads_back_as_the_same_schedule(seed in any::<u64>()) {
+    fn generated_schedules_round_trip(seed in any::<u64>()) {
         // Every second one: all names together are longer than a plan's may be.
-        let of_nodes_in_rust = NEMESES.iter().filter(|nemesis| nemesis.name != INTERLEAVE.name);
-        let every_second = of_nodes_in_rust.skip((seed % 2) as usize).step_by(2);
+        let rust_node_nemeses = NEMESES.iter().filter(|nemesis| nemesis.name != INTERLEAVE.name);
+        let every_second = rust_node_nemeses.skip((seed % 2) as usize).step_by(2);
         let nemesis = every_second.map(|nemesis| nemesis.name).collect::<Vec<_>>().join(",");
         let config = Config { nemesis, ..Config::default() };
-        let case = Case::draw(seed, &config, &Registry::builtin()).expect("the names are known");
+        let case = Case::generate(seed, &config, &Registry::builtin()).expect("the names are known");
         prop_assert!(!case.schedule.is_empty());
-        let by_hand = ByHand { schedule: case.schedule.clone(), syncs_ms: case.syncs_ms.clone() };
-        let text = write(&by_hand);
-        let again = read(&text, &case.cluster(), LENGTH);
-        prop_assert!(again.as_ref() == Ok(&by_hand), "{again:?}\n{text}");
+        let schedule_file = ScheduleFile { schedule: case.schedule.clone(), syncs_ms: case.syncs_ms.clone() };
+        let text = write(&schedule_file);
+        let parsed = read(&text, &case.cluster(), LENGTH);
+        prop_assert!(parsed.as_ref() == Ok(&schedule_file), "{parsed:?}\n{text}");
     }
 
     #[test]
-    fn no_text_makes_the_reader_panic(text in "(\\[\\[fault\\]\\]|at|for|cut|crash|=|\"|\n|\\[|\\]|n1|1s|,|é| ){0,40}") {
-        let _any = read(&text, &cluster(), LENGTH);
+    fn parser_never_panics(text in "(\\[\\[fault\\]\\]|at|for|cut|crash|=|\"|\n|\\[|\\]|n1|1s|,|é| ){0,40}") {
+        let _result = read(&text, &cluster(), LENGTH);
     }
 }

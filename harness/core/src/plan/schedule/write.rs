@@ -6,59 +6,59 @@ use std::time::Duration;
 use serde_json::{Map, Value};
 
 use super::kinds::main_field;
-use super::{ByHand, DISKS, MILLISECONDS};
+use super::{DISKS_TABLE, MS_SUFFIX, ScheduleFile};
 
 /// The file of a schedule; [`read`](super::read) gives the same back, its faults numbered in the order of the file.
-pub fn write(by_hand: &ByHand) -> String {
+pub fn write(schedule_file: &ScheduleFile) -> String {
     let mut file = String::new();
-    if !by_hand.syncs_ms.is_empty() {
-        put(&mut file, "# The fsync latency of each slow disk.");
-        put(&mut file, &format!("[{DISKS}]"));
-        for (node, ms) in &by_hand.syncs_ms {
-            put(&mut file, &format!("{node} = \"{}\"", duration(*ms)));
+    if !schedule_file.syncs_ms.is_empty() {
+        push_line(&mut file, "# The fsync latency of each slow disk.");
+        push_line(&mut file, &format!("[{DISKS_TABLE}]"));
+        for (node, ms) in &schedule_file.syncs_ms {
+            push_line(&mut file, &format!("{node} = \"{}\"", format_ms(*ms)));
         }
         file.push('\n');
     }
-    for step in &by_hand.schedule {
+    for step in &schedule_file.schedule {
         let Ok(Value::Object(mut fault)) = serde_json::to_value(&step.fault) else {
             unreachable!("a fault serializes to an object");
         };
         let kind = fault.remove("fault").and_then(|kind| kind.as_str().map(str::to_owned));
         let kind = kind.expect("a fault names its kind");
-        put(&mut file, "[[fault]]");
-        put(&mut file, &format!("at = \"{}\"", duration(step.at_ms)));
-        put(&mut file, &format!("for = \"{}\"", duration(step.lasts_ms)));
+        push_line(&mut file, "[[fault]]");
+        push_line(&mut file, &format!("at = \"{}\"", format_ms(step.at_ms)));
+        push_line(&mut file, &format!("for = \"{}\"", format_ms(step.lasts_ms)));
         if step.mid_sync {
-            put(&mut file, "mid_sync = true");
+            push_line(&mut file, "mid_sync = true");
         }
         match main_field(&kind).and_then(|field| fault.remove(field)) {
-            Some(hosts) => put(&mut file, &format!("{kind} = {}", toml(&hosts))),
-            None => put(&mut file, &format!("fault = \"{kind}\"")),
+            Some(hosts) => push_line(&mut file, &format!("{kind} = {}", format_toml(&hosts))),
+            None => push_line(&mut file, &format!("fault = \"{kind}\"")),
         }
-        put_fields(&mut file, &fault);
+        push_fields(&mut file, &fault);
         file.push('\n');
     }
     file
 }
 
-fn put_fields(file: &mut String, fields: &Map<String, Value>) {
+fn push_fields(file: &mut String, fields: &Map<String, Value>) {
     for (name, value) in fields {
-        match (name.strip_suffix(MILLISECONDS), value.as_u64()) {
-            (Some(name), Some(ms)) => put(file, &format!("{name} = \"{}\"", duration(ms))),
+        match (name.strip_suffix(MS_SUFFIX), value.as_u64()) {
+            (Some(name), Some(ms)) => push_line(file, &format!("{name} = \"{}\"", format_ms(ms))),
             _ if value.is_null() => {}
-            _ => put(file, &format!("{name} = {}", toml(value))),
+            _ => push_line(file, &format!("{name} = {}", format_toml(value))),
         }
     }
 }
 
-fn put(file: &mut String, line: &str) {
+fn push_line(file: &mut String, line: &str) {
     writeln!(file, "{line}").expect("writing to memory does not fail");
 }
 
-fn duration(ms: u64) -> String {
+fn format_ms(ms: u64) -> String {
     humantime::format_duration(Duration::from_millis(ms)).to_string()
 }
 
-fn toml(value: &Value) -> String {
+fn format_toml(value: &Value) -> String {
     toml::Value::try_from(value).expect("the fields of faults have a TOML form").to_string()
 }

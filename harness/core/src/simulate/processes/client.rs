@@ -16,7 +16,7 @@ use tokio::sync::mpsc::{UnboundedReceiver, unbounded_channel};
 use tokio::task::{JoinHandle, spawn_local};
 use tokio::time::{sleep, timeout};
 
-use super::NoPrograms;
+use super::ProgramError;
 use super::engine::Programs;
 use crate::cluster::ClientVersion;
 use crate::cluster::plugin::line_protocol;
@@ -25,13 +25,13 @@ use crate::plan::case::Case;
 use crate::program_output::{LineBuffer, MAX_LINE_BYTES};
 
 /// How long a lock is held where the file does not say.
-const HOLD: Duration = Duration::from_millis(100);
+const DEFAULT_LOCK_HOLD: Duration = Duration::from_millis(100);
 
 /// A drain may take so many times the deadline at its first try: what one has taken that is given up is gone.
-const DRAIN_PATIENCE: u32 = 10;
+const DRAIN_TIMEOUT_FACTOR: u32 = 10;
 
 /// A client with its program.
-struct Talker {
+struct ProgramClient {
     programs: Programs,
     /// The number of the program among all nodes.
     node: usize,
@@ -40,80 +40,80 @@ struct Talker {
     port: u16,
     deadline: Duration,
     drain_deadline: Duration,
-    hold: Duration,
+    lock_hold: Duration,
     restarts_after_info: bool,
-    running: Option<Running>,
-    ended_at: Option<Arc<str>>,
+    process: Option<ClientProcess>,
+    responder: Option<Arc<str>>,
 }
 
 /// A program that runs.
-struct Running {
-    printed: UnboundedReceiver<Vec<u8>>,
+struct ClientProcess {
+    stdout_rx: UnboundedReceiver<Vec<u8>>,
     buffer: LineBuffer,
     /// The complete lines that it printed after its last response.
     lines: VecDeque<Vec<u8>>,
     /// Its last operation, if that acquired a lock.
-    acquired: Option<Op>,
+    held_lock: Option<Op>,
     /// Does what its host has to do for it, and ends with it.
-    host: JoinHandle<Result<(), String>>,
+    host_task: JoinHandle<Result<(), String>>,
 }
 
 impl Programs {
     /// The client of this number, if the clients of `case` are programs.
-    pub(crate) fn client(&self, case: &Case, number: usize, net: &Net) -> Option<Box<dyn Client>> {
-        let node = self.find(CLIENTS)? + number;
+    pub(crate) fn client(&self, case: &Case, client_index: usize, net: &Net) -> Option<Box<dyn Client>> {
+        let node = self.find(CLIENTS)? + client_index;
         let deadline = Duration::from_millis(case.deadline_ms);
         let (programs, net, workload, port) = (self.clone(), net.clone(), case.workload.name, self.0.borrow().port);
         let cluster = case.plan.cluster.as_ref();
-        Some(Box::new(Talker {
+        Some(Box::new(ProgramClient {
             programs,
             node,
             net,
             workload,
             port,
             deadline,
-            drain_deadline: deadline * DRAIN_PATIENCE,
-            hold: cluster.and_then(|cluster| cluster.client.as_ref()?.hold).unwrap_or(HOLD),
+            drain_deadline: deadline * DRAIN_TIMEOUT_FACTOR,
+            lock_hold: cluster.and_then(|cluster| cluster.client.as_ref()?.hold).unwrap_or(DEFAULT_LOCK_HOLD),
             restarts_after_info: cluster
-                .is_some_and(|it| it.client_version(case.plan.format) == ClientVersion::Format4Undated),
-            running: None,
-            ended_at: None,
+                .is_some_and(|config| config.client_version(case.plan.format) == ClientVersion::Format4Undated),
+            process: None,
+            responder: None,
         }))
     }
 }
 
 /// So many programs may end at an operation that no client has ever answered. One ends because its node is down; all do because they
 /// don't know the operation, and would be started again for each of thousands.
-const MOST_ENDS: u32 = 20;
+const MAX_EXITS_PER_OPERATION: u32 = 20;
 
 /// What clients have answered, by the names of operations, and how many ended at each of the others.
 #[derive(Default)]
-pub(super) struct Answers {
-    given: BTreeSet<String>,
-    ended_at: BTreeMap<String, u32>,
+pub(super) struct ResponseTracker {
+    responded_ops: BTreeSet<String>,
+    exit_counts: BTreeMap<String, u32>,
 }
 
-impl Answers {
-    fn given(&mut self, f: &str) {
-        if !self.given.contains(f) {
-            self.given.insert(f.to_owned());
+impl ResponseTracker {
+    fn record_response(&mut self, f: &str) {
+        if !self.responded_ops.contains(f) {
+            self.responded_ops.insert(f.to_owned());
         }
     }
 
     /// A client has ended at `f`; if no client can do that, which it says.
-    fn never(&mut self, f: &str) -> Option<String> {
-        if self.given.is_empty() {
+    fn record_exit(&mut self, f: &str) -> Option<String> {
+        if self.responded_ops.is_empty() {
             return Some("a client program exited before any client had responded".into());
         }
-        let ended = self.ended_at.entry(f.to_owned()).or_default();
-        *ended += 1;
-        (*ended >= MOST_ENDS && !self.given.contains(f)).then(|| {
-            format!("{ended} client programs exited on `{f}` operations, and none responded to this operation")
+        let exit_count = self.exit_counts.entry(f.to_owned()).or_default();
+        *exit_count += 1;
+        (*exit_count >= MAX_EXITS_PER_OPERATION && !self.responded_ops.contains(f)).then(|| {
+            format!("{exit_count} client programs exited on `{f}` operations, and none responded to this operation")
         })
     }
 }
 
-impl Client for Talker {
+impl Client for ProgramClient {
     fn wait_longer(&mut self, deadline: Duration) {
         self.deadline = deadline;
         // A final read has failed. A program that clings to a dead connection must not make its node look stuck.
@@ -122,47 +122,47 @@ impl Client for Talker {
 
     fn prepare<'a>(&'a mut self, op: &'a Op) -> LocalBoxFuture<'a, bool> {
         async move {
-            if self.holds(op) {
-                sleep(self.hold).await;
+            if self.holds_lock(op) {
+                sleep(self.lock_hold).await;
             }
-            op.f != "release" || self.holds(op)
+            op.f != "release" || self.holds_lock(op)
         }
         .boxed_local()
     }
 
     fn ended_at(&self) -> Option<Arc<str>> {
-        self.ended_at.clone()
+        self.responder.clone()
     }
 
     fn invoke<'a>(&'a mut self, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
         async move {
             // One that ended after its last answer is started again.
-            let running = self.running.take().filter(|running| !running.host.is_finished());
-            let mut running = running.unwrap_or_else(|| self.start());
-            self.ended_at = None;
+            let process = self.process.take().filter(|process| !process.host_task.is_finished());
+            let mut process = process.unwrap_or_else(|| self.start());
+            self.responder = None;
             let deadline = if op.f == "drain" { self.drain_deadline } else { self.deadline };
-            let line = match timeout(deadline, self.ask(&mut running, node, op)).await {
+            let line = match timeout(deadline, self.request(&mut process, node, op)).await {
                 Ok(Ok(line)) => line,
                 Ok(Err(reason)) => {
                     let state = &mut *self.programs.0.borrow_mut();
-                    if let Some(at) = state.answers.never(&op.f) {
-                        state.fail(NoPrograms::Client(format!("{at}: {reason}")));
+                    if let Some(summary) = state.client_responses.record_exit(&op.f) {
+                        state.fail(ProgramError::Client(format!("{summary}: {reason}")));
                     }
                     return Err(CallError::Lost(reason));
                 }
-                Err(_) => return Err(self.give_up(&running, format!("no answer within {deadline:?}"))),
+                Err(_) => return Err(self.abandon(&process, format!("no answer within {deadline:?}"))),
             };
-            self.programs.0.borrow_mut().answers.given(&op.f);
-            self.ended_at = (line_protocol().responder)(&line).and_then(|named| self.programs.node_named(&named));
+            self.programs.0.borrow_mut().client_responses.record_response(&op.f);
+            self.responder = (line_protocol().responder)(&line).and_then(|name| self.programs.resolve_node(&name));
             match (line_protocol().response)(self.workload, op, &line) {
-                Ok(Err(CallError::Lost(reason))) if self.restarts_after_info => Err(self.give_up(&running, reason)),
-                Ok(answer) => {
-                    running.acquired = (op.f == "acquire" && answer.is_ok()).then(|| op.clone());
-                    self.running = Some(running);
-                    answer
+                Ok(Err(CallError::Lost(reason))) if self.restarts_after_info => Err(self.abandon(&process, reason)),
+                Ok(response) => {
+                    process.held_lock = (op.f == "acquire" && response.is_ok()).then(|| op.clone());
+                    self.process = Some(process);
+                    response
                 }
                 Err(reason) => {
-                    self.programs.0.borrow_mut().fail(NoPrograms::Client(reason.clone()));
+                    self.programs.0.borrow_mut().fail(ProgramError::Client(reason.clone()));
                     Err(CallError::Lost(reason))
                 }
             }
@@ -171,30 +171,36 @@ impl Client for Talker {
     }
 }
 
-impl Talker {
+impl ProgramClient {
     /// Whether its program holds what `release` gives back. One that has ended holds nothing.
-    fn holds(&self, release: &Op) -> bool {
-        let running = self.running.as_ref().filter(|running| !running.host.is_finished());
-        running.and_then(|running| running.acquired.as_ref()).is_some_and(|acquire| acquire.args == release.args)
+    fn holds_lock(&self, release: &Op) -> bool {
+        let process = self.process.as_ref().filter(|process| !process.host_task.is_finished());
+        process.and_then(|process| process.held_lock.as_ref()).is_some_and(|acquire| acquire.args == release.args)
     }
 
-    fn start(&self) -> Running {
-        let (sends, printed) = unbounded_channel();
-        self.programs.0.borrow_mut().nodes[self.node].printed = Some(sends);
+    fn start(&self) -> ClientProcess {
+        let (stdout_tx, stdout_rx) = unbounded_channel();
+        self.programs.0.borrow_mut().nodes[self.node].stdout_tx = Some(stdout_tx);
         let orders = self.programs.0.borrow_mut().start(self.node);
-        let host = self.programs.clone().serve(self.node, self.net.clone(), orders, None);
-        let host = spawn_local(host.map(|ended| ended.map_err(|error| error.to_string())));
-        Running { printed, buffer: LineBuffer::new(MAX_LINE_BYTES), lines: VecDeque::new(), acquired: None, host }
+        let host_task = self.programs.clone().serve(self.node, self.net.clone(), orders, None);
+        let host_task = spawn_local(host_task.map(|result| result.map_err(|error| error.to_string())));
+        ClientProcess {
+            stdout_rx,
+            buffer: LineBuffer::new(MAX_LINE_BYTES),
+            lines: VecDeque::new(),
+            held_lock: None,
+            host_task,
+        }
     }
 
     /// The line that answers `op`.
-    async fn ask(&self, running: &mut Running, node: &Arc<str>, op: &Op) -> Result<String, String> {
-        self.programs.write_question(self.node, node, self.port, op);
+    async fn request(&self, process: &mut ClientProcess, node: &Arc<str>, op: &Op) -> Result<String, String> {
+        self.programs.write_request(self.node, node, self.port, op);
         // Unread output keeps counting, so that unsolicited lines cannot pile up.
-        if running.lines.is_empty() && running.printed.is_empty() {
+        if process.lines.is_empty() && process.stdout_rx.is_empty() {
             self.programs.0.borrow_mut().nodes[self.node].stdout.bytes_since_request = 0;
         }
-        let Running { printed, buffer, lines, host, .. } = running;
+        let ClientProcess { stdout_rx: printed, buffer, lines, host_task: host, .. } = process;
         loop {
             if let Some(line) = lines.pop_front() {
                 return Ok(String::from_utf8_lossy(&line).trim_end().to_owned());
@@ -202,8 +208,8 @@ impl Talker {
             tokio::select! {
                 biased;
                 bytes = printed.recv() => lines.extend(buffer.push(&bytes.unwrap_or_default())),
-                ended = &mut *host => {
-                    let reason = ended.map_err(|error| error.to_string()).and_then(|ended| ended.map(|()| String::new()));
+                result = &mut *host => {
+                    let reason = result.map_err(|error| error.to_string()).and_then(|result| result.map(|()| String::new()));
                     return Err(reason.unwrap_or_else(|reason| reason));
                 }
             }
@@ -211,8 +217,8 @@ impl Talker {
     }
 
     /// Ends a program of which nobody knows what it does.
-    fn give_up(&self, running: &Running, reason: String) -> CallError {
-        running.host.abort();
+    fn abandon(&self, process: &ClientProcess, reason: String) -> CallError {
+        process.host_task.abort();
         self.programs.kill(self.node);
         CallError::Lost(reason)
     }
@@ -220,17 +226,17 @@ impl Talker {
 
 impl Programs {
     /// The node of this name or address, with a port or without.
-    fn node_named(&self, named: &str) -> Option<Arc<str>> {
-        let (state, host) = (self.0.borrow(), named.split(':').next()?);
+    fn resolve_node(&self, name_or_address: &str) -> Option<Arc<str>> {
+        let (state, host) = (self.0.borrow(), name_or_address.split(':').next()?);
         let mut nodes = state.nodes.iter().filter(|node| node.name != CLIENTS);
         let node =
             nodes.find(|node| node.name == host || state.engine.real_addresses(&node.address.to_string()) == host)?;
         Some(node.name.as_str().into())
     }
 
-    fn write_question(&self, client: usize, node: &str, port: u16, op: &Op) {
+    fn write_request(&self, client: usize, node: &str, port: u16, op: &Op) {
         let state = &mut *self.0.borrow_mut();
-        let address = state.nodes.iter().find(|known| known.name == node).map(|known| known.address);
+        let address = state.nodes.iter().find(|candidate| candidate.name == node).map(|candidate| candidate.address);
         let address =
             address.map(|address| state.engine.real_addresses(&format!("{address}:{port}"))).unwrap_or_default();
         let id = state.nodes[client].id;

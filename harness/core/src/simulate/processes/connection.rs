@@ -20,12 +20,12 @@ pub(super) struct Connection {
     /// The host at the other end.
     pub(super) peer: Arc<str>,
     /// To the task that carries its bytes.
-    pub(super) sends: UnboundedSender<Sent>,
+    pub(super) events_tx: UnboundedSender<ConnectionEvent>,
 }
 
 /// What the task that carries a connection is sent.
 #[derive(Debug)]
-pub(super) enum Sent {
+pub(super) enum ConnectionEvent {
     /// The program sent this.
     Bytes(Vec<u8>),
     /// It will send no more.
@@ -37,52 +37,52 @@ pub(super) enum Sent {
 }
 
 /// Why a connection is over.
-enum Over {
+enum CloseReason {
     /// Both sides have finished.
     Closed,
     /// The program broke it.
-    ByProgram,
+    ResetByProgram,
     /// The other side or the network broke it.
     Broken,
 }
 
 /// The largest segment.
-const SEGMENT_BYTES: usize = 64 << 10;
+const MAX_SEGMENT_BYTES: usize = 64 << 10;
 
 /// A program that has not read so much yet gets no more. Its peer will wait when the network is full, too.
-const UNREAD_BYTES: usize = 1 << 20;
+const MAX_UNREAD_BYTES: usize = 1 << 20;
 
 /// How often it looks whether the program has read.
-const LOOK: Duration = Duration::from_millis(5);
+const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 /// The first port of connections that come in. Programs take theirs from 32768 on, and the engine knows a connection by its address.
-const FIRST_PORT: u16 = 10_000;
+const FIRST_INCOMING_PORT: u16 = 10_000;
 
 /// The first port of the simulated network's.
 const FIRST_SIMULATED_PORT: u16 = 49_152;
 
 impl Programs {
     /// Brings a connection that came in on `port` to the program, if it takes one there now.
-    pub(super) fn arrives(
+    pub(super) fn accept_connection(
         &self,
         node: usize,
         port: u16,
         stream: &Stream,
-    ) -> Result<(End, UnboundedReceiver<Sent>), Refusal> {
+    ) -> Result<(End, UnboundedReceiver<ConnectionEvent>), Refusal> {
         let state = &mut *self.0.borrow_mut();
         let peer = stream.peer();
         let address = state.nodes.iter().find(|node| node.name == **peer).map_or(CLIENTS_ADDRESS, |node| node.address);
-        let from = SocketAddrV4::new(address, FIRST_PORT + stream.port().saturating_sub(FIRST_SIMULATED_PORT));
+        let from = SocketAddrV4::new(address, FIRST_INCOMING_PORT + stream.port().saturating_sub(FIRST_SIMULATED_PORT));
         let id = state.nodes[node].id;
         let end = match state.engine.dial(id, port, from) {
             // Clients also reach a program that listens on its loopback alone.
             Err(Refusal::Refused) => {
                 state.engine.dial(id, port, SocketAddrV4::new(Ipv4Addr::LOCALHOST, from.port()))?
             }
-            answer => answer?,
+            result => result?,
         };
-        state.engine.pace(end);
-        Ok((end, state.connects(end, node, peer.clone())))
+        state.engine.enable_flow_control(end);
+        Ok((end, state.register_connection(end, node, peer.clone())))
     }
 
     /// The connections between these hosts are dead: what was lost on them is never sent again. Their programs learn it.
@@ -92,20 +92,22 @@ impl Programs {
             let ends = [nodes[connection.node].name.as_str(), &connection.peer];
             if ends == [a, b] || ends == [b, a] {
                 // It fails when the connection has just ended.
-                let _ = connection.sends.send(Sent::Lost);
+                let _ = connection.events_tx.send(ConnectionEvent::Lost);
             }
         }
     }
 
     /// Carries bytes until both sides have finished, or one has broken the connection.
-    pub(super) async fn carry(self, end: End, stream: Stream, sent: UnboundedReceiver<Sent>) {
+    pub(super) async fn forward_connection(self, end: End, stream: Stream, events: UnboundedReceiver<ConnectionEvent>) {
         let (reader, writer) = tokio::io::split(stream);
         let open_halves = Cell::new(2);
-        let ended =
-            tokio::try_join!(self.receive(end, reader, &open_halves), self.send(end, writer, sent, &open_halves));
+        let result = tokio::try_join!(
+            self.forward_to_program(end, reader, &open_halves),
+            self.forward_to_client(end, writer, events, &open_halves)
+        );
         let state = &mut *self.0.borrow_mut();
         state.connections.remove(&end);
-        if let Err(Over::Broken) = ended
+        if let Err(CloseReason::Broken) = result
             && let Err(error) = state.engine.reset(end)
         {
             state.fail(error);
@@ -113,52 +115,57 @@ impl Programs {
     }
 
     /// From the client to the program.
-    async fn receive(&self, end: End, mut reader: ReadHalf<Stream>, open_halves: &Cell<u8>) -> Result<(), Over> {
-        let mut bytes = vec![0; SEGMENT_BYTES];
+    async fn forward_to_program(
+        &self,
+        end: End,
+        mut reader: ReadHalf<Stream>,
+        open_halves: &Cell<u8>,
+    ) -> Result<(), CloseReason> {
+        let mut bytes = vec![0; MAX_SEGMENT_BYTES];
         loop {
-            while self.0.borrow().engine.unread_bytes(end) > UNREAD_BYTES {
-                tokio::time::sleep(LOOK).await;
+            while self.0.borrow().engine.unread_bytes(end) > MAX_UNREAD_BYTES {
+                tokio::time::sleep(POLL_INTERVAL).await;
             }
-            let count = reader.read(&mut bytes).await.map_err(|_| Over::Broken)?;
+            let count = reader.read(&mut bytes).await.map_err(|_| CloseReason::Broken)?;
             let engine = &mut self.0.borrow_mut().engine;
             if count == 0 {
                 engine.finish(end);
-                return finished(open_halves);
+                return close_half(open_halves);
             }
             engine.deliver(end, &bytes[..count]);
         }
     }
 
     /// From the program to the client. It goes on when the program has finished: it may still break the connection.
-    async fn send(
+    async fn forward_to_client(
         &self,
         end: End,
         mut writer: WriteHalf<Stream>,
-        mut sent: UnboundedReceiver<Sent>,
+        mut events: UnboundedReceiver<ConnectionEvent>,
         open_halves: &Cell<u8>,
-    ) -> Result<(), Over> {
-        while let Some(next) = sent.recv().await {
-            match next {
-                Sent::Bytes(bytes) => {
-                    for segment in bytes.chunks(SEGMENT_BYTES) {
-                        writer.write_all(segment).await.map_err(|_| Over::Broken)?;
-                        self.0.borrow_mut().engine.passed_on(end, segment.len());
+    ) -> Result<(), CloseReason> {
+        while let Some(event) = events.recv().await {
+            match event {
+                ConnectionEvent::Bytes(bytes) => {
+                    for segment in bytes.chunks(MAX_SEGMENT_BYTES) {
+                        writer.write_all(segment).await.map_err(|_| CloseReason::Broken)?;
+                        self.0.borrow_mut().engine.acknowledge_sent(end, segment.len());
                     }
                 }
-                Sent::Finish => {
-                    writer.shutdown().await.map_err(|_| Over::Broken)?;
-                    finished(open_halves)?;
+                ConnectionEvent::Finish => {
+                    writer.shutdown().await.map_err(|_| CloseReason::Broken)?;
+                    close_half(open_halves)?;
                 }
-                Sent::Reset => return Err(Over::ByProgram),
-                Sent::Lost => return Err(Over::Broken),
+                ConnectionEvent::Reset => return Err(CloseReason::ResetByProgram),
+                ConnectionEvent::Lost => return Err(CloseReason::Broken),
             }
         }
-        Err(Over::Closed)
+        Err(CloseReason::Closed)
     }
 }
 
 /// One of the two directions is over, and with the second one the connection.
-fn finished(open_halves: &Cell<u8>) -> Result<(), Over> {
+fn close_half(open_halves: &Cell<u8>) -> Result<(), CloseReason> {
     open_halves.set(open_halves.get() - 1);
-    if open_halves.get() == 0 { Err(Over::Closed) } else { Ok(()) }
+    if open_halves.get() == 0 { Err(CloseReason::Closed) } else { Ok(()) }
 }

@@ -12,26 +12,26 @@ use netsplit_nemesis::inject::Machine;
 use netsplit_processes::{Bounds, Carrier, Cluster, End, Engine, Error, Event, Program, RealTime, Refusal};
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 
-use super::NoPrograms;
-use super::client::Answers;
-use super::connection::{Connection, Sent};
-use super::files::{self, Copies, RunFolder};
+use super::ProgramError;
+use super::client::ResponseTracker;
+use super::connection::{Connection, ConnectionEvent};
+use super::files::{self, CopiedFiles, RunDir};
 use super::floods::{self, StdoutMeter};
-use super::host::Order;
+use super::host::HostCommand;
 use super::links::SimulatedLinks;
 use super::log::LogFile;
-use super::machine::Settings;
-use super::pace::Pace;
+use super::machine::MachineState;
+use super::pace::PaceMonitor;
 use super::support;
 use crate::cluster::Mounts;
 use crate::cluster::node_program::{NodeProgram, client_address, node_address};
-use crate::deployment::{Installed, Size};
-use crate::dialogue::Protocol;
+use crate::deployment::{InstalledPrograms, RunParams};
 use crate::plan::case::Case;
-use crate::plan::{CLIENTS, RedisKind, SYNC_TAKES};
+use crate::plan::{CLIENTS, DEFAULT_SYNC_LATENCY, RedisKind};
 use crate::program_output::{MAX_BYTES_PER_SECOND, RateLimit};
 use crate::recording::Reading;
-use crate::recording::log::of_host;
+use crate::recording::log::with_host;
+use crate::stdio_protocol::Protocol;
 
 /// The programs of a run; clones are the same.
 #[derive(Clone)]
@@ -51,18 +51,18 @@ pub(super) struct State {
     /// The port that clients ask.
     pub(super) port: u16,
     /// What clients that are programs have answered.
-    pub(super) answers: Answers,
+    pub(super) client_responses: ResponseTracker,
     /// What nodes have answered to the requests of `[monotonic]`.
     pub(super) readings: Vec<Reading>,
-    copies: Copies,
+    copies: CopiedFiles,
     /// See [`crate::recording::Recording::statuses`].
     pub(super) statuses: BTreeMap<String, Vec<(Duration, i32)>>,
     /// Why the run can't go on.
-    error: Option<NoPrograms>,
-    pub(super) pace: Pace,
+    error: Option<ProgramError>,
+    pub(super) pace: PaceMonitor,
     /// Limits the output of all programs that netsplit has to buffer.
     pub(super) buffered_bytes: RateLimit,
-    _folder: RunFolder,
+    _dir: RunDir,
 }
 
 /// A node with its program.
@@ -79,22 +79,22 @@ pub(super) struct Node {
     /// Its folder is as it was made: the files are missing.
     pub(super) is_new: bool,
     /// How often its host has started a process.
-    pub(super) starts: u64,
+    pub(super) start_count: u64,
     /// To the present process of its host.
-    orders: Option<UnboundedSender<Order>>,
+    commands_tx: Option<UnboundedSender<HostCommand>>,
     /// To whoever reads what its program prints.
-    pub(super) printed: Option<UnboundedSender<Vec<u8>>>,
+    pub(super) stdout_tx: Option<UnboundedSender<Vec<u8>>>,
     /// Those that its program has listened on since it was started.
     pub(super) ports: BTreeSet<u16>,
     pub(super) log: LogFile,
     pub(super) stdout: StdoutMeter,
-    pub(super) machine: Settings,
+    pub(super) machine: MachineState,
 }
 
 impl Programs {
     /// The programs of `case`, none of them started; `None` if its nodes are none.
-    pub(crate) fn of(case: &Case, machines: &BTreeMap<String, Machine>) -> Result<Option<Programs>, NoPrograms> {
-        let size = Size {
+    pub(crate) fn new(case: &Case, machines: &BTreeMap<String, Machine>) -> Result<Option<Programs>, ProgramError> {
+        let size = RunParams {
             workload: case.workload,
             nodes: &case.nodes,
             clients: case.scripts.len(),
@@ -104,41 +104,56 @@ impl Programs {
             redis: case.system.redis.filter(|_| case.redis == RedisKind::Server),
         };
         let Some(installed) = case.deployment().programs(&size)? else { return Ok(None) };
-        let Installed { nodes: mut programs, clients, port, in_real_time, clocks_begin, protocol, mounts } = installed;
+        let InstalledPrograms {
+            nodes: mut programs,
+            clients,
+            port,
+            real_time_ports: in_real_time,
+            initial_clock_time: clocks_begin,
+            protocol,
+            mounts,
+        } = installed;
         if in_real_time.is_some() { support::require_real_time() } else { support::require_engine() }?;
-        let folder = RunFolder::new()?;
+        let dir = RunDir::new()?;
         let mut engine = if let Some(ports) = in_real_time {
-            Cluster::Real(RealTime::new(folder.path(), ports)?.into())
+            Cluster::Real(RealTime::new(dir.path(), ports)?.into())
         } else {
-            let mut engine = Engine::new(case.seed, folder.path(), Bounds::default())?;
+            let mut engine = Engine::new(case.seed, dir.path(), Bounds::default())?;
             if let Some(since_epoch) = clocks_begin {
                 engine.set_date(since_epoch);
             }
             Cluster::Virtual(engine.into())
         };
         let (mut nodes, start) = (Vec::new(), Duration::from_millis(case.start_ms));
-        for (at, name) in case.cluster().hosts().iter().enumerate() {
+        for (index, name) in case.cluster().hosts().iter().enumerate() {
             let Some(program) = programs.remove(name) else { continue };
-            let machine = Settings::new(machines[name].clone(), case.sync_takes(name), start);
-            let node = Node::new(&mut engine, (name, name, node_address(at)), program, &mounts, machine)?;
-            nodes.push(if protocol.is_some() { node.talking() } else { node });
+            let machine = MachineState::new(machines[name].clone(), case.sync_latency(name), start);
+            let node = Node::new(&mut engine, (name, name, node_address(index)), program, &mounts, machine)?;
+            nodes.push(if protocol.is_some() { node.with_stdio() } else { node });
         }
-        for (number, command) in clients.into_iter().enumerate() {
-            let names = (CLIENTS, &*format!("{CLIENTS}{}", number + 1), client_address(number));
+        for (client_index, command) in clients.into_iter().enumerate() {
+            let names = (CLIENTS, &*format!("{CLIENTS}{}", client_index + 1), client_address(client_index));
             let (program, machine) = (NodeProgram { command, ..NodeProgram::default() }, Machine::default());
             nodes.push(
-                Node::new(&mut engine, names, program, &mounts, Settings::new(machine, SYNC_TAKES, start))?.talking(),
+                Node::new(
+                    &mut engine,
+                    names,
+                    program,
+                    &mounts,
+                    MachineState::new(machine, DEFAULT_SYNC_LATENCY, start),
+                )?
+                .with_stdio(),
             );
         }
-        let (mut carrier, mut links) = (Carrier::default(), SimulatedLinks::of(case));
+        let (mut carrier, mut links) = (Carrier::default(), SimulatedLinks::new(case));
         for node in &nodes {
             carrier.add_host(node.address, node.id);
             links.add_host(node.address, &node.name);
             if node.name == CLIENTS {
-                carrier.favour(node.address);
+                carrier.allow_loopback_access(node.address);
             }
         }
-        let (answers, error) = (Answers::default(), None);
+        let (client_responses, error) = (ResponseTracker::default(), None);
         let state = State {
             engine,
             nodes,
@@ -147,14 +162,14 @@ impl Programs {
             links,
             protocol,
             port,
-            answers,
+            client_responses,
             readings: Vec::new(),
             statuses: BTreeMap::new(),
-            copies: case.plan.cluster.as_ref().map(Copies::of).unwrap_or_default(),
+            copies: case.plan.cluster.as_ref().map(CopiedFiles::new).unwrap_or_default(),
             error,
-            pace: Pace::new(),
+            pace: PaceMonitor::new(),
             buffered_bytes: RateLimit::new(MAX_BYTES_PER_SECOND),
-            _folder: folder,
+            _dir: dir,
         };
         Ok(Some(Programs(Rc::new(RefCell::new(state)))))
     }
@@ -171,14 +186,14 @@ impl Programs {
     }
 
     /// Lets the programs run until `time`, after the hosts have. An `Err` ends the run: [`Programs::take_error`] has the reason.
-    pub(crate) fn go_on(&self, time: Duration) -> Result<(), String> {
+    pub(crate) fn advance_to(&self, time: Duration) -> Result<(), String> {
         let mut state = self.0.borrow_mut();
         if state.error.is_none()
-            && let Err(error) = Engine::in_a_row(|| state.go_on(time))
+            && let Err(error) = Engine::with_batched_runs(|| state.advance_to(time))
         {
             // What the programs said last may tell why.
             state.nodes.iter_mut().for_each(|node| node.log.follow(&node.name));
-            state.error = Some(floods::blame(error));
+            state.error = Some(floods::classify_error(error));
         }
         state.error.as_ref().map_or(Ok(()), |error| Err(error.to_string()))
     }
@@ -199,7 +214,7 @@ impl Programs {
     }
 
     /// Why the run could not go on, if that was the reason for its end.
-    pub(crate) fn take_error(&self) -> Option<NoPrograms> {
+    pub(crate) fn take_error(&self) -> Option<ProgramError> {
         self.0.borrow_mut().error.take()
     }
 }
@@ -208,30 +223,30 @@ impl Node {
     /// A node by the name of its host, that of its folder, and its address.
     fn new(
         engine: &mut Cluster,
-        (name, folder, address): (&str, &str, Ipv4Addr),
+        (name, dir_name, address): (&str, &str, Ipv4Addr),
         program: NodeProgram,
         mounts: &Mounts,
-        machine: Settings,
-    ) -> Result<Node, NoPrograms> {
-        let id = engine.add_node(netsplit_processes::Machine { name: folder.to_owned(), address })?;
+        machine: MachineState,
+    ) -> Result<Node, ProgramError> {
+        let id = engine.add_node(netsplit_processes::Machine { name: dir_name.to_owned(), address })?;
         let NodeProgram { command, prepare, mut environment, files } = program;
-        if let Some(path) = command.first().and_then(|program| files::path_beside(program, mounts)) {
+        if let Some(path) = command.first().and_then(|program| files::search_path_for(program, mounts)) {
             environment.entry("PATH".to_owned()).or_insert(path);
         }
         let program =
-            ready_to_start(&command, &environment, mounts)?.ok_or_else(|| NoPrograms::Missing(name.to_owned()))?;
+            build_program(&command, &environment, mounts)?.ok_or_else(|| ProgramError::Missing(name.to_owned()))?;
         Ok(Node {
             name: name.to_owned(),
             address,
             id,
             program,
-            prepare: ready_to_start(&prepare, &environment, mounts)?,
+            prepare: build_program(&prepare, &environment, mounts)?,
             is_preparing: false,
             files,
             is_new: true,
-            starts: 0,
-            orders: None,
-            printed: None,
+            start_count: 0,
+            commands_tx: None,
+            stdout_tx: None,
             ports: BTreeSet::new(),
             log: LogFile::new(engine.output(id)),
             stdout: StdoutMeter::new(),
@@ -240,36 +255,36 @@ impl Node {
     }
 
     /// With a program that is spoken with by its standard input and output.
-    fn talking(self) -> Node {
-        Node { program: self.program.talks(), ..self }
+    fn with_stdio(self) -> Node {
+        Node { program: self.program.piped_stdio(), ..self }
     }
 }
 
 /// The program of a command, with its variables; `None` for an empty one.
-fn ready_to_start(
+fn build_program(
     command: &[String],
     environment: &BTreeMap<String, String>,
     mounts: &Mounts,
-) -> Result<Option<Program>, NoPrograms> {
+) -> Result<Option<Program>, ProgramError> {
     let Some((path, arguments)) = command.split_first() else { return Ok(None) };
-    let program = mounts.program(files::installed(path)?).args(arguments);
+    let program = mounts.program(files::resolve_program(path)?).args(arguments);
     Ok(Some(environment.iter().fold(program, |program, (name, value)| program.env(name, value))))
 }
 
 impl State {
     /// Starts the program of a node, whose host does what the orders say.
-    pub(super) fn start(&mut self, node: usize) -> UnboundedReceiver<Order> {
-        let (orders, to_do) = unbounded_channel();
+    pub(super) fn start(&mut self, node: usize) -> UnboundedReceiver<HostCommand> {
+        let (commands_tx, commands_rx) = unbounded_channel();
         if let Err(error) = self.try_start(node) {
             self.fail(error);
         }
-        self.nodes[node].orders = Some(orders);
-        self.nodes[node].starts += 1;
+        self.nodes[node].commands_tx = Some(commands_tx);
+        self.nodes[node].start_count += 1;
         self.nodes[node].stdout = StdoutMeter::new();
-        to_do
+        commands_rx
     }
 
-    fn try_start(&mut self, node: usize) -> Result<(), NoPrograms> {
+    fn try_start(&mut self, node: usize) -> Result<(), ProgramError> {
         let Node { name, id, program, prepare, is_preparing, files, is_new, ports, .. } = &mut self.nodes[node];
         ports.clear();
         if std::mem::take(is_preparing) {
@@ -280,15 +295,15 @@ impl State {
         if !std::mem::take(is_new) {
             return Ok(self.engine.start(*id, program)?);
         }
-        let texts = files.iter().map(|(name, text)| (name.clone(), self.engine.real_addresses(text))).collect();
-        self.copies.write(self.engine.folder(*id), name)?;
-        files::write(self.engine.folder(*id), name, &texts)?;
+        let file_contents = files.iter().map(|(name, text)| (name.clone(), self.engine.real_addresses(text))).collect();
+        self.copies.write(self.engine.node_dir(*id), name)?;
+        files::write(self.engine.node_dir(*id), name, &file_contents)?;
         *is_preparing = prepare.is_some();
         Ok(self.engine.start(*id, prepare.as_ref().unwrap_or(program))?)
     }
 
     /// A program ended by itself. After the one that prepares a node comes that of the node; else its host ends.
-    fn exited(&mut self, node: usize, status: i32) {
+    fn handle_exit(&mut self, node: usize, status: i32) {
         let Node { name, id, program, is_preparing, log, .. } = &mut self.nodes[node];
         if status == 0 && std::mem::take(is_preparing) {
             if let Err(error) = self.engine.start(*id, program) {
@@ -297,21 +312,21 @@ impl State {
             return;
         }
         self.statuses.entry(name.clone()).or_default().push((self.engine.now(), status));
-        let reason = log.last_words(name, status);
-        self.order(node, Order::End(status, reason));
+        let reason = log.describe_exit(name, status);
+        self.send_command(node, HostCommand::Exit(status, reason));
     }
 
     /// The run can't go on. The first reason counts.
-    pub(super) fn fail(&mut self, error: impl Into<NoPrograms>) {
+    pub(super) fn fail(&mut self, error: impl Into<ProgramError>) {
         self.error.get_or_insert(error.into());
     }
 
-    fn go_on(&mut self, time: Duration) -> Result<(), Error> {
+    fn advance_to(&mut self, time: Duration) -> Result<(), Error> {
         for node in &mut self.nodes {
-            node.machine.settle(&mut self.engine, node.id, node.is_preparing)?;
+            node.machine.apply_to_engine(&mut self.engine, node.id, node.is_preparing)?;
         }
-        self.links.step_ends = time;
-        self.carrier.settle(&self.engine);
+        self.links.step_end = time;
+        self.carrier.drop_powered_off_flows(&self.engine);
         loop {
             for event in self.engine.run()? {
                 self.check_flood(&event)?;
@@ -321,16 +336,16 @@ impl State {
             let Some(next) = next.filter(|&next| next <= time) else { break };
             self.engine.advance_to(next);
             // All clients of the carrier are programs: it has nothing else to say.
-            self.carrier.arrive(next, &mut self.engine, &mut self.links)?;
+            self.carrier.deliver_due(next, &mut self.engine, &mut self.links)?;
         }
         self.engine.advance_to(time);
         for node in &mut self.nodes {
             if self.engine.take_ran(node.id) {
                 node.log.follow(&node.name);
             }
-            node.machine.report(&mut self.engine, node.id);
+            node.machine.report_impact(&mut self.engine, node.id);
         }
-        self.watch_pace(time);
+        self.check_pace(time);
         Ok(())
     }
 
@@ -338,50 +353,63 @@ impl State {
         match event {
             Event::Listens { node, port } => {
                 self.nodes[node.0].ports.insert(port);
-                self.order(node.0, Order::Listen(port));
+                self.send_command(node.0, HostCommand::Listen(port));
             }
-            Event::Sent { end, bytes } if self.connections.contains_key(&end) => self.sends(end, Sent::Bytes(bytes)),
-            Event::Finished { end } if self.connections.contains_key(&end) => self.sends(end, Sent::Finish),
-            Event::Reset { end } if self.connections.contains_key(&end) => self.sends(end, Sent::Reset),
-            Event::Dials { end, node, to, .. } if !self.nodes.iter().any(|known| known.address == *to.ip()) => {
+            Event::Sent { end, bytes } if self.connections.contains_key(&end) => {
+                self.notify_connection(end, ConnectionEvent::Bytes(bytes))
+            }
+            Event::Finished { end } if self.connections.contains_key(&end) => {
+                self.notify_connection(end, ConnectionEvent::Finish)
+            }
+            Event::Reset { end } if self.connections.contains_key(&end) => {
+                self.notify_connection(end, ConnectionEvent::Reset)
+            }
+            Event::Dials { end, node, to, .. } if !self.nodes.iter().any(|peer| peer.address == *to.ip()) => {
                 let name = &self.nodes[node.0].name;
-                of_host(name, || tracing::warn!("{to} is not in the cluster, so the connection fails"));
+                with_host(name, || tracing::warn!("{to} is not in the cluster, so the connection fails"));
                 self.engine.refuse(end, Refusal::Unreachable);
             }
-            Event::Exited { node, status } => self.exited(node.0, status),
+            Event::Exited { node, status } => self.handle_exit(node.0, status),
             Event::Lacks { node, what } => {
                 let name = &self.nodes[node.0].name;
-                of_host(name, || tracing::warn!("the program requested {what}, which the simulation does not provide"));
+                with_host(name, || {
+                    tracing::warn!("the program requested {what}, which the simulation does not provide")
+                });
             }
-            Event::Printed { node, bytes } => match &self.nodes[node.0].printed {
+            Event::Printed { node, bytes } => match &self.nodes[node.0].stdout_tx {
                 // It fails when its client has given it up.
-                Some(printed) => drop(printed.send(bytes)),
-                None => self.order(node.0, Order::Printed(bytes)),
+                Some(stdout_tx) => drop(stdout_tx.send(bytes)),
+                None => self.send_command(node.0, HostCommand::Printed(bytes)),
             },
             event => drop(self.carrier.route(self.engine.now(), event, &mut self.links)),
         }
     }
 
     /// Tells the host of a node what to do for its program. One that is down has nothing to do.
-    fn order(&mut self, node: usize, order: Order) {
-        if let Some(orders) = &self.nodes[node].orders {
+    fn send_command(&mut self, node: usize, order: HostCommand) {
+        if let Some(commands_tx) = &self.nodes[node].commands_tx {
             // It fails when the host is down.
-            let _ = orders.send(order);
+            let _ = commands_tx.send(order);
         }
     }
 
     /// Notes a connection that a client opened. What the program sends on it comes out of the receiver.
-    pub(super) fn connects(&mut self, end: End, node: usize, peer: Arc<str>) -> UnboundedReceiver<Sent> {
-        let (sends, sent) = unbounded_channel();
-        self.connections.insert(end, Connection { node, peer, sends });
-        sent
+    pub(super) fn register_connection(
+        &mut self,
+        end: End,
+        node: usize,
+        peer: Arc<str>,
+    ) -> UnboundedReceiver<ConnectionEvent> {
+        let (events_tx, events_rx) = unbounded_channel();
+        self.connections.insert(end, Connection { node, peer, events_tx });
+        events_rx
     }
 
     /// A program did this on a connection that a client opened.
-    fn sends(&mut self, end: End, sent: Sent) {
+    fn notify_connection(&mut self, end: End, event: ConnectionEvent) {
         if let Some(connection) = self.connections.get(&end) {
             // It fails when the host has just dropped the connection.
-            let _ = connection.sends.send(sent);
+            let _ = connection.events_tx.send(event);
         }
     }
 }

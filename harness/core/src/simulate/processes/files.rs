@@ -9,17 +9,17 @@ use std::{fs, io};
 use netsplit_processes::Engine;
 use tempfile::TempDir;
 
-use super::NoPrograms;
+use super::ProgramError;
 use crate::cluster::{self, Mounts, ProgramCluster};
 
 /// The folder that all files of a run's programs are in. It is removed with this.
-pub(super) struct RunFolder(TempDir);
+pub(super) struct RunDir(TempDir);
 
-impl RunFolder {
-    pub(super) fn new() -> Result<RunFolder, NoPrograms> {
-        let root = ROOT.as_ref().map_err(|error| NoPrograms::Folder(error.to_string()))?;
-        let made = tempfile::Builder::new().prefix("run-").tempdir_in(&root.folder);
-        made.map(RunFolder).map_err(|error| NoPrograms::Folder(error.to_string()))
+impl RunDir {
+    pub(super) fn new() -> Result<RunDir, ProgramError> {
+        let root = ROOT_DIR.as_ref().map_err(|error| ProgramError::Folder(error.to_string()))?;
+        let created = tempfile::Builder::new().prefix("run-").tempdir_in(&root.dir);
+        created.map(RunDir).map_err(|error| ProgramError::Folder(error.to_string()))
     }
 
     pub(super) fn path(&self) -> &Path {
@@ -28,62 +28,67 @@ impl RunFolder {
 }
 
 /// The folder of all runs of this process.
-struct Root {
-    folder: PathBuf,
+struct RootDir {
+    dir: PathBuf,
     /// Its end is this process's, however that comes.
-    _line: ChildStdin,
+    _cleanup_pipe: ChildStdin,
 }
 
-static ROOT: LazyLock<io::Result<Root>> = LazyLock::new(Root::new);
+static ROOT_DIR: LazyLock<io::Result<RootDir>> = LazyLock::new(RootDir::new);
 
 /// Waits until the line is closed, and removes the folder, in which a program that is being killed may still write. An interrupt is for
 /// the process that it waits for.
-const SWEEP: &str =
+const CLEANUP_SCRIPT: &str =
     "trap '' HUP INT TERM; read end; for try in 1 2 3 4 5 6 7 8 9; do rm -rf \"$0\" && exit; sleep 0.2; done";
 
-impl Root {
-    fn new() -> io::Result<Root> {
-        let folder = tempfile::Builder::new().prefix("netsplit-programs-").tempdir()?.keep();
-        let mut sweeper = Command::new("sh");
-        sweeper.args(["-c", SWEEP]).arg(&folder).stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null());
+impl RootDir {
+    fn new() -> io::Result<RootDir> {
+        let dir = tempfile::Builder::new().prefix("netsplit-programs-").tempdir()?.keep();
+        let mut cleanup_command = Command::new("sh");
+        cleanup_command
+            .args(["-c", CLEANUP_SCRIPT])
+            .arg(&dir)
+            .stdin(Stdio::piped())
+            .stdout(Stdio::null())
+            .stderr(Stdio::null());
         // The thread of an engine has no other children than its programs.
-        let started = std::thread::scope(|scope| {
-            let starting = scope.spawn(|| Engine::between_runs(|| sweeper.spawn()));
-            starting.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+        let child = std::thread::scope(|scope| {
+            let handle = scope.spawn(|| Engine::between_runs(|| cleanup_command.spawn()));
+            handle.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
         });
-        let line = started?.stdin.take().ok_or(io::ErrorKind::BrokenPipe)?;
-        Ok(Root { folder, _line: line })
+        let pipe = child?.stdin.take().ok_or(io::ErrorKind::BrokenPipe)?;
+        Ok(RootDir { dir, _cleanup_pipe: pipe })
     }
 }
 
 /// What every program finds in its folder of that of the cluster's file.
 #[derive(Default)]
-pub(super) struct Copies {
-    from: PathBuf,
+pub(super) struct CopiedFiles {
+    source_dir: PathBuf,
     names: Vec<String>,
 }
 
-impl Copies {
-    pub(super) fn of(cluster: &ProgramCluster) -> Copies {
-        Copies { from: cluster.here(), names: cluster.copy.clone() }
+impl CopiedFiles {
+    pub(super) fn new(cluster: &ProgramCluster) -> CopiedFiles {
+        CopiedFiles { source_dir: cluster.config_dir(), names: cluster.copy.clone() }
     }
 
-    pub(super) fn write(&self, folder: &Path, node: &str) -> Result<(), NoPrograms> {
+    pub(super) fn write(&self, dir: &Path, node: &str) -> Result<(), ProgramError> {
         self.names.iter().try_for_each(|name| {
-            self.copy(name, folder).map_err(|error| {
-                let reason = format!("copying it from {} failed: {error}", self.from.display());
-                NoPrograms::File { node: node.to_owned(), name: name.clone(), reason }
+            self.copy(name, dir).map_err(|error| {
+                let reason = format!("copying it from {} failed: {error}", self.source_dir.display());
+                ProgramError::File { node: node.to_owned(), name: name.clone(), reason }
             })
         })
     }
 
-    fn copy(&self, name: &str, folder: &Path) -> io::Result<()> {
-        for entry in cluster::entries(&self.from, name)? {
-            let (from, to) = (self.from.join(&entry), folder.join(&entry));
+    fn copy(&self, name: &str, dir: &Path) -> io::Result<()> {
+        for entry in cluster::list_recursively(&self.source_dir, name)? {
+            let (from, to) = (self.source_dir.join(&entry), dir.join(&entry));
             if from.is_dir() {
                 fs::create_dir_all(to)?;
             } else {
-                fs::create_dir_all(to.parent().unwrap_or(folder))?;
+                fs::create_dir_all(to.parent().unwrap_or(dir))?;
                 fs::copy(from, to)?;
             }
         }
@@ -92,33 +97,33 @@ impl Copies {
 }
 
 /// Writes the files of a node's program to its folder.
-pub(super) fn write(folder: &Path, node: &str, files: &BTreeMap<String, String>) -> Result<(), NoPrograms> {
+pub(super) fn write(dir: &Path, node: &str, files: &BTreeMap<String, String>) -> Result<(), ProgramError> {
     for (name, content) in files {
-        let failed = |reason: String| NoPrograms::File { node: node.to_owned(), name: name.clone(), reason };
-        let stays = Path::new(name).components().all(|part| matches!(part, Component::Normal(_)));
-        if !stays || name.is_empty() {
-            return Err(failed("the path must be relative and stay inside the node's directory".into()));
+        let file_error = |reason: String| ProgramError::File { node: node.to_owned(), name: name.clone(), reason };
+        let is_inside_dir = Path::new(name).components().all(|part| matches!(part, Component::Normal(_)));
+        if !is_inside_dir || name.is_empty() {
+            return Err(file_error("the path must be relative and stay inside the node's directory".into()));
         }
-        let path = folder.join(name);
-        let written = fs::create_dir_all(path.parent().unwrap_or(folder)).and_then(|()| fs::write(&path, content));
-        written.map_err(|error| failed(error.to_string()))?;
+        let path = dir.join(name);
+        let result = fs::create_dir_all(path.parent().unwrap_or(dir)).and_then(|()| fs::write(&path, content));
+        result.map_err(|error| file_error(error.to_string()))?;
     }
     Ok(())
 }
 
 /// Where a program is: at this path, or if it is a name, where it is installed.
-pub(super) fn installed(program: &str) -> Result<PathBuf, NoPrograms> {
+pub(super) fn resolve_program(program: &str) -> Result<PathBuf, ProgramError> {
     if program.contains('/') {
         return Ok(std::path::absolute(program).unwrap_or_else(|_| program.into()));
     }
-    cluster::installed(program).ok_or_else(|| NoPrograms::NotInstalled(program.to_owned()))
+    cluster::find_installed_program(program).ok_or_else(|| ProgramError::NotInstalled(program.to_owned()))
 }
 
 /// The PATH for a program that is installed outside the usual folders: its scripts, and those that prepare it, call what stands beside it.
-pub(super) fn path_beside(program: &str, mounts: &Mounts) -> Option<String> {
-    const USUAL: &str = "/usr/local/bin:/usr/bin:/bin";
-    let found = cluster::installed(program).filter(|_| !program.contains('/'))?;
-    let found = mounts.path_in_node(found);
-    let folder = found.parent()?.to_str()?;
-    USUAL.split(':').all(|usual| usual != folder).then(|| format!("{folder}:{USUAL}"))
+pub(super) fn search_path_for(program: &str, mounts: &Mounts) -> Option<String> {
+    const DEFAULT_PATH: &str = "/usr/local/bin:/usr/bin:/bin";
+    let program_path = cluster::find_installed_program(program).filter(|_| !program.contains('/'))?;
+    let program_path = mounts.path_in_node(program_path);
+    let dir = program_path.parent()?.to_str()?;
+    DEFAULT_PATH.split(':').all(|default_dir| default_dir != dir).then(|| format!("{dir}:{DEFAULT_PATH}"))
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use netsplit_processes::{Error, Event};
 
-use super::NoPrograms;
+use super::ProgramError;
 use super::engine::{Programs, State};
 use crate::plan::CLIENTS;
 use crate::program_output::{MAX_BYTES_PER_SECOND, MAX_LINE_BYTES, RateLimit};
@@ -65,8 +65,8 @@ impl State {
         let (node, bytes) = match event {
             Event::Printed { node, bytes } => {
                 let printer = &mut self.nodes[node.0];
-                let counted = printer.stdout.count(now, bytes, printer.name == CLIENTS);
-                counted.map_err(|excess| self.excess(node.0, excess))?;
+                let result = printer.stdout.count(now, bytes, printer.name == CLIENTS);
+                result.map_err(|excess| self.limit_error(node.0, excess))?;
                 (node.0, bytes)
             }
             Event::Datagram { node, bytes, .. } => (node.0, bytes),
@@ -80,30 +80,30 @@ impl State {
         if self.buffered_bytes.admit(now, bytes.len()) {
             return Ok(());
         }
-        Err(self.excess(
+        Err(self.limit_error(
             node,
             format!("exceeded the cluster's output limit of {} MiB in one second", MAX_BYTES_PER_SECOND >> 20),
         ))
     }
 
-    fn excess(&self, node: usize, excess: String) -> Error {
+    fn limit_error(&self, node: usize, excess: String) -> Error {
         Error::Excess { node: self.nodes[node].name.clone(), program: "the program".into(), excess }
     }
 }
 
 impl Programs {
     /// Ends the run because of a limit that `node` exceeded.
-    pub(crate) fn exceeded(&self, node: &str, excess: String) {
+    pub(crate) fn fail_on_limit(&self, node: &str, excess: String) {
         self.0.borrow_mut().fail(Error::Excess { node: node.to_owned(), program: "the program".into(), excess });
     }
 }
 
 /// Converts an error of the engine. A client program that exceeds a limit is a setup error, not a finding about the cluster.
-pub(super) fn blame(error: Error) -> NoPrograms {
+pub(super) fn classify_error(error: Error) -> ProgramError {
     let is_client = |node: &str| node.trim_end_matches(|c: char| c.is_ascii_digit()) == CLIENTS;
     match error {
         Error::Excess { node, excess, .. } if is_client(&node) => {
-            NoPrograms::Client(format!("a client program {excess}"))
+            ProgramError::Client(format!("a client program {excess}"))
         }
         error => error.into(),
     }

@@ -14,61 +14,61 @@ use tokio::task::spawn_local;
 use tokio::time::sleep;
 
 use super::engine::Programs;
-use crate::dialogue::Dialogue;
+use crate::stdio_protocol::StdioSession;
 
 /// What a program needs its host for.
-pub(super) enum Order {
+pub(super) enum HostCommand {
     /// Take connections on this port.
     Listen(u16),
     /// The program printed this, and speaks with others so.
     Printed(Vec<u8>),
     /// The program ended by itself.
-    End(i32, String),
+    Exit(i32, String),
 }
 
 /// How long it waits before it looks again whether a program has room for another connection: as long as Linux does.
-const AGAIN: Duration = Duration::from_secs(1);
+const SYN_RETRY_DELAY: Duration = Duration::from_secs(1);
 
 impl Programs {
     /// Runs the program of a node. It ends when the program does, and says why.
-    pub(crate) async fn live(self, node: usize, net: Net) -> Result<(), NodeError> {
-        let orders = self.0.borrow_mut().start(node);
+    pub(crate) async fn run_node(self, node: usize, net: Net) -> Result<(), NodeError> {
+        let commands = self.0.borrow_mut().start(node);
         let protocol = self.0.borrow().protocol.clone();
-        let dialogue = match protocol {
+        let session = match protocol {
             Some(protocol) => {
                 let programs = self.clone();
                 let input = Rc::new(move |bytes: &[u8]| programs.write_input(node, bytes));
-                Some(protocol.begin(node, input, &net).await?)
+                Some(protocol.start_session(node, input, &net).await?)
             }
             None => None,
         };
-        self.serve(node, net, orders, dialogue).await
+        self.serve(node, net, commands, session).await
     }
 
-    /// Does what a program needs its host for, until it ends. One that speaks by its standard output has a `dialogue`.
+    /// Does what a program needs its host for, until it ends. One that speaks by its standard output has a `session`.
     pub(super) async fn serve(
         self,
         node: usize,
         net: Net,
-        mut orders: UnboundedReceiver<Order>,
-        dialogue: Option<Rc<dyn Dialogue>>,
+        mut commands: UnboundedReceiver<HostCommand>,
+        session: Option<Rc<dyn StdioSession>>,
     ) -> Result<(), NodeError> {
-        self.0.borrow_mut().links.join(&net);
+        self.0.borrow_mut().links.attach(&net);
         let mut ports = BTreeSet::new();
-        while let Some(order) = orders.recv().await {
-            match order {
-                Order::Listen(port) if ports.insert(port) => {
+        while let Some(command) = commands.recv().await {
+            match command {
+                HostCommand::Listen(port) if ports.insert(port) => {
                     spawn_local(self.clone().accept(node, net.clone(), port));
                 }
-                Order::Listen(_) => {}
-                Order::Printed(bytes) => {
-                    if let Some(dialogue) = &dialogue {
-                        dialogue.printed(&bytes);
+                HostCommand::Listen(_) => {}
+                HostCommand::Printed(bytes) => {
+                    if let Some(session) = &session {
+                        session.on_output(&bytes);
                     }
                 }
-                Order::End(status, reason) => {
-                    if let Some(dialogue) = &dialogue {
-                        dialogue.ended(status);
+                HostCommand::Exit(status, reason) => {
+                    if let Some(session) = &session {
+                        session.on_exit(status);
                     }
                     return Err(reason.into());
                 }
@@ -85,9 +85,9 @@ impl Programs {
             Err(error) => return tracing::warn!("cannot accept connections on port {port}: {error}"),
         };
         while let Ok(stream) = listener.accept().await {
-            match self.arrives(node, port, &stream) {
-                Ok((end, sent)) => drop(spawn_local(self.clone().carry(end, stream, sent))),
-                Err(Refusal::TimedOut) => drop(spawn_local(self.clone().arrives_later(node, port, stream))),
+            match self.accept_connection(node, port, &stream) {
+                Ok((end, events)) => drop(spawn_local(self.clone().forward_connection(end, stream, events))),
+                Err(Refusal::TimedOut) => drop(spawn_local(self.clone().retry_connection(node, port, stream))),
                 // Whoever opened it sees it end.
                 Err(_) => {}
             }
@@ -96,11 +96,11 @@ impl Programs {
 
     /// Brings a connection to a program that has more to accept than it wants to wait: a kernel then takes no other, and what opens
     /// one is sent again.
-    async fn arrives_later(self, node: usize, port: u16, stream: Stream) {
+    async fn retry_connection(self, node: usize, port: u16, stream: Stream) {
         loop {
-            sleep(AGAIN).await;
-            match self.arrives(node, port, &stream) {
-                Ok((end, sent)) => return self.carry(end, stream, sent).await,
+            sleep(SYN_RETRY_DELAY).await;
+            match self.accept_connection(node, port, &stream) {
+                Ok((end, events)) => return self.forward_connection(end, stream, events).await,
                 Err(Refusal::TimedOut) => {}
                 Err(_) => return,
             }

@@ -13,7 +13,7 @@ use super::engine::{Programs, State};
 use crate::plan::{CLIENTS, Plan};
 
 /// How long a packet takes within a node.
-const LOOPBACK: Duration = Duration::from_micros(20);
+const LOOPBACK_LATENCY: Duration = Duration::from_micros(20);
 
 /// The links of a run.
 pub(super) struct SimulatedLinks {
@@ -23,25 +23,24 @@ pub(super) struct SimulatedLinks {
     /// By both hosts.
     latencies: BTreeMap<(String, String), Duration>,
     /// That of links which the plan does not name.
-    latency: Duration,
+    default_latency: Duration,
     /// When the present step of the simulation ends: what happens in it is noted then, since its hosts have noted theirs.
-    pub(super) step_ends: Duration,
+    pub(super) step_end: Duration,
 }
 
 impl SimulatedLinks {
     /// Those of a plan, between hosts without addresses yet.
-    pub(super) fn of(plan: &Plan) -> SimulatedLinks {
-        let both = |a: &String, b: &String| [(a.clone(), b.clone()), (b.clone(), a.clone())];
-        let latencies = plan
-            .latencies
-            .iter()
-            .flat_map(|link| both(&link.a, &link.b).into_iter().map(|hosts| (hosts, Duration::from_millis(link.ms))));
+    pub(super) fn new(plan: &Plan) -> SimulatedLinks {
+        let both_directions = |a: &String, b: &String| [(a.clone(), b.clone()), (b.clone(), a.clone())];
+        let latencies = plan.latencies.iter().flat_map(|link| {
+            both_directions(&link.a, &link.b).into_iter().map(|hosts| (hosts, Duration::from_millis(link.ms)))
+        });
         SimulatedLinks {
             net: None,
             hosts: BTreeMap::new(),
             latencies: latencies.collect(),
-            latency: Duration::from_millis(plan.tick_ms),
-            step_ends: Duration::ZERO,
+            default_latency: Duration::from_millis(plan.tick_ms),
+            step_end: Duration::ZERO,
         }
     }
 
@@ -51,16 +50,16 @@ impl SimulatedLinks {
     }
 
     /// From now on packets go where this host's do.
-    pub(super) fn join(&mut self, net: &Net) {
+    pub(super) fn attach(&mut self, net: &Net) {
         self.net.get_or_insert_with(|| net.clone());
     }
 
     fn latency(&self, from: &str, to: &str) -> Duration {
-        self.latencies.get(&(from.to_owned(), to.to_owned())).copied().unwrap_or(self.latency)
+        self.latencies.get(&(from.to_owned(), to.to_owned())).copied().unwrap_or(self.default_latency)
     }
 
     /// The packet as the simulation knows it, if both of its hosts are there and it crosses a link.
-    fn known<'a>(&'a self, packet: &'a Packet<'_>) -> Option<(&'a Net, packets::Packet<'a>)> {
+    fn to_sim_packet<'a>(&'a self, packet: &'a Packet<'_>) -> Option<(&'a Net, packets::Packet<'a>)> {
         let Packet { from, to, kind, bytes, is_repeated } = *packet;
         let port = |dialled: bool, from: SocketAddrV4, to: SocketAddrV4| if dialled { from.port() } else { to.port() };
         let connection = match kind {
@@ -76,12 +75,12 @@ impl SimulatedLinks {
 
 impl Programs {
     /// What queues on a narrow link leaves now, and takes `delay` longer than usual.
-    pub(crate) fn widen(&self, from: &str, to: &str, delay: Duration) {
+    pub(crate) fn flush_throttled_link(&self, from: &str, to: &str, delay: Duration) {
         let State { engine, nodes, carrier, links, .. } = &mut *self.0.borrow_mut();
-        let by = engine.now() + links.latency(from, to) + delay;
+        let arrival_deadline = engine.now() + links.latency(from, to) + delay;
         for sender in nodes.iter().filter(|node| node.name == from) {
             for receiver in nodes.iter().filter(|node| node.name == to) {
-                carrier.hasten(sender.address, receiver.address, by);
+                carrier.expedite(sender.address, receiver.address, arrival_deadline);
             }
         }
     }
@@ -89,16 +88,16 @@ impl Programs {
 
 impl Links for SimulatedLinks {
     fn send(&mut self, _now: Duration, packet: &Packet<'_>) -> Vec<Duration> {
-        let Some((net, known)) = self.known(packet) else { return vec![LOOPBACK] };
-        if **known.from != *CLIENTS && **known.to != *CLIENTS && !known.is_repeated {
-            net.expose_to_faults(&known);
+        let Some((net, sim_packet)) = self.to_sim_packet(packet) else { return vec![LOOPBACK_LATENCY] };
+        if **sim_packet.from != *CLIENTS && **sim_packet.to != *CLIENTS && !sim_packet.is_repeated {
+            net.expose_to_faults(&sim_packet);
         }
-        net.send_packet(self.step_ends, &known, self.latency(known.from, known.to))
+        net.send_packet(self.step_end, &sim_packet, self.latency(sim_packet.from, sim_packet.to))
     }
 
     fn queued(&mut self, _now: Duration, packet: &Packet<'_>) {
-        if let Some((net, known)) = self.known(packet) {
-            net.send_packet(self.step_ends, &known, self.latency);
+        if let Some((net, sim_packet)) = self.to_sim_packet(packet) {
+            net.send_packet(self.step_end, &sim_packet, self.default_latency);
         }
     }
 
@@ -106,7 +105,7 @@ impl Links for SimulatedLinks {
         let (Some(net), Some(from), Some(to)) = (&self.net, self.hosts.get(&from), self.hosts.get(&to)) else {
             return Way::Open;
         };
-        match net.passage(from, to) {
+        match net.link_state(from, to) {
             Passage::Free => Way::Open,
             Passage::Held => Way::Held,
             Passage::Cut => Way::Cut,
@@ -117,12 +116,12 @@ impl Links for SimulatedLinks {
         let (Some(net), Some(from), Some(to)) = (&self.net, self.hosts.get(&from), self.hosts.get(&to)) else {
             return false;
         };
-        net.is_narrow(from, to)
+        net.is_throttled(from, to)
     }
 
     fn arrived(&mut self, _now: Duration, packet: &Packet<'_>) {
-        if let Some((net, known)) = self.known(packet) {
-            net.packet_arrived(self.step_ends, &known);
+        if let Some((net, sim_packet)) = self.to_sim_packet(packet) {
+            net.record_packet_arrival(self.step_end, &sim_packet);
         }
     }
 }

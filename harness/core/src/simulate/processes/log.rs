@@ -8,10 +8,10 @@ use std::path::PathBuf;
 use console::strip_ansi_codes;
 
 use crate::program_output::LineBuffer;
-use crate::recording::log::of_host;
+use crate::recording::log::with_host;
 
 /// As much of a program's log goes into the run's at most.
-const MOST_BYTES: usize = 8 << 20;
+const MAX_BYTES: usize = 8 << 20;
 
 /// The maximum number of a program's lines in the run's log.
 const MAX_LINES: usize = 250_000;
@@ -26,16 +26,16 @@ const TAIL_BYTES: u64 = 1 << 20;
 const CHUNK_BYTES: usize = 8 << 10;
 
 /// How many lines say why a program ended.
-const LINES: usize = 3;
+const EXIT_REASON_LINES: usize = 3;
 
 /// A line that gives a reason counts until so many others have come that are no part of it.
-const LAST_LINES: usize = 200;
+const MAX_REASON_AGE_LINES: usize = 200;
 
 /// Lines that say why a program ended have one of these; what follows them is often only where it was.
-const REASONS: [&str; 4] = ["error", "fatal", "panic", "exception"];
+const ERROR_KEYWORDS: [&str; 4] = ["error", "fatal", "panic", "exception"];
 
 /// The longest line that is kept for that, in characters.
-const LINE_CHARACTERS: usize = 400;
+const MAX_REASON_LINE_CHARS: usize = 400;
 
 /// The file that a program's outputs go to, as far as it was read.
 pub(super) struct LogFile {
@@ -45,19 +45,28 @@ pub(super) struct LogFile {
     read_bytes: usize,
     read_lines: usize,
     buffer: LineBuffer,
-    last: VecDeque<String>,
+    recent_lines: VecDeque<String>,
     /// The last line that gave a reason, the one after it and the latest, and how many lines ago that was. The reason may be a harmless
     /// complaint of the start, and the latest line the true one.
     reason: (Vec<String>, usize),
     /// The status (or negated signal) and the last output of the program's most recent exit.
-    end: Option<(i32, String)>,
+    last_exit: Option<(i32, String)>,
 }
 
 impl LogFile {
     /// The file at `path`, which need not be there yet.
     pub(super) fn new(path: PathBuf) -> LogFile {
         let (file, last, reason, end) = Default::default();
-        LogFile { path, file, read_bytes: 0, read_lines: 0, buffer: LineBuffer::new(MAX_LINE_BYTES), last, reason, end }
+        LogFile {
+            path,
+            file,
+            read_bytes: 0,
+            read_lines: 0,
+            buffer: LineBuffer::new(MAX_LINE_BYTES),
+            recent_lines: last,
+            reason,
+            last_exit: end,
+        }
     }
 
     /// Copies the lines that the program has finished since the last time.
@@ -67,12 +76,12 @@ impl LogFile {
         let (mut bytes, mut burst_bytes, mut burst_lines) = ([0; CHUNK_BYTES], 0, 0);
         while let Ok(count @ 1..) = file.read(&mut bytes) {
             for line in self.buffer.push(&bytes[..count]) {
-                self.tell(node, &line);
+                self.record_line(node, &line);
                 burst_lines += 1;
             }
             burst_bytes += count;
             // Blank lines and truncated lines do not use up the program's share, so the burst itself is limited too.
-            let is_flood = burst_bytes > 2 * MOST_BYTES || burst_lines > 2 * MAX_LINES;
+            let is_flood = burst_bytes > 2 * MAX_BYTES || burst_lines > 2 * MAX_LINES;
             if (is_flood || self.is_full()) && self.skip_to_tail(node, &mut file).is_ok() {
                 break;
             }
@@ -86,25 +95,25 @@ impl LogFile {
         if file.stream_position()? < tail_start {
             file.seek(SeekFrom::Start(tail_start))?;
             let partial = self.buffer.take_partial();
-            self.tell(node, &partial);
+            self.record_line(node, &partial);
             if !self.is_full() {
-                of_host(node, || tracing::warn!("part of a burst of log output is omitted"));
+                with_host(node, || tracing::warn!("part of a burst of log output is omitted"));
             }
         }
         let mut tail = Vec::new();
         file.take(TAIL_BYTES).read_to_end(&mut tail)?;
         for line in self.buffer.push(&tail) {
-            self.tell(node, &line);
+            self.record_line(node, &line);
         }
         Ok(())
     }
 
     /// Returns whether the program has used up its share of the run's log.
     fn is_full(&self) -> bool {
-        self.read_bytes > MOST_BYTES || self.read_lines > MAX_LINES
+        self.read_bytes > MAX_BYTES || self.read_lines > MAX_LINES
     }
 
-    fn tell(&mut self, node: &str, line: &[u8]) {
+    fn record_line(&mut self, node: &str, line: &[u8]) {
         let line = String::from_utf8_lossy(line);
         // Many programs colour their logs without looking whether a terminal shows them.
         let line = strip_ansi_codes(&line);
@@ -116,51 +125,51 @@ impl LogFile {
             self.read_bytes += line.len();
             self.read_lines += 1;
             if self.is_full() {
-                let max_mib = MOST_BYTES >> 20;
-                of_host(node, || {
+                let max_mib = MAX_BYTES >> 20;
+                with_host(node, || {
                     tracing::warn!(
                         "the program logged more than {max_mib} MiB or {MAX_LINES} lines, so later lines are \
                          omitted"
                     );
                 });
             } else {
-                of_host(node, || tracing::info!("{line}"));
+                with_host(node, || tracing::info!("{line}"));
             }
         }
-        self.keep(line.chars().take(LINE_CHARACTERS).collect());
+        self.remember_line(line.chars().take(MAX_REASON_LINE_CHARS).collect());
     }
 
     /// Keeps a line for whoever asks why the program ended.
-    fn keep(&mut self, line: String) {
-        let (reason, since) = &mut self.reason;
-        if gives_a_reason(&line) {
-            (*reason, *since) = (vec![line.clone()], 0);
-        } else if !reason.is_empty() && !is_of_a_backtrace(&line) {
-            *since += 1;
-            reason.truncate(LINES - 1);
+    fn remember_line(&mut self, line: String) {
+        let (reason, lines_since_error) = &mut self.reason;
+        if is_error_line(&line) {
+            (*reason, *lines_since_error) = (vec![line.clone()], 0);
+        } else if !reason.is_empty() && !is_backtrace_line(&line) {
+            *lines_since_error += 1;
+            reason.truncate(EXIT_REASON_LINES - 1);
             reason.push(line.clone());
         }
-        self.last.push_back(line);
-        if self.last.len() > LINES {
-            self.last.pop_front();
+        self.recent_lines.push_back(line);
+        if self.recent_lines.len() > EXIT_REASON_LINES {
+            self.recent_lines.pop_front();
         }
     }
 
     /// Why the program ended: its status, or minus the signal that ended it, and the last lines that it logged.
-    pub(super) fn last_words(&mut self, node: &str, status: i32) -> String {
+    pub(super) fn describe_exit(&mut self, node: &str, status: i32) -> String {
         self.follow(node);
-        let begun = self.buffer.take_partial();
-        self.tell(node, &begun);
-        let how = if status < 0 { format!("signal {}", -status) } else { format!("status {status}") };
-        let said = self.last_lines();
-        self.last.clear();
+        let partial_line = self.buffer.take_partial();
+        self.record_line(node, &partial_line);
+        let status_text = if status < 0 { format!("signal {}", -status) } else { format!("status {status}") };
+        let output = self.last_lines();
+        self.recent_lines.clear();
         self.reason = Default::default();
-        let reason = if said.is_empty() {
-            format!("its program ended with {how} and logged nothing")
+        let reason = if output.is_empty() {
+            format!("its program ended with {status_text} and logged nothing")
         } else {
-            format!("its program ended with {how}: {said}")
+            format!("its program ended with {status_text}: {output}")
         };
-        self.end = Some((status, said));
+        self.last_exit = Some((status, output));
         reason
     }
 
@@ -171,12 +180,12 @@ impl LogFile {
 
     /// Returns the status (or negated signal) of the program's most recent exit, if it has exited.
     pub(super) fn exit_status(&self) -> Option<i32> {
-        self.end.as_ref().map(|(status, _)| *status)
+        self.last_exit.as_ref().map(|(status, _)| *status)
     }
 
     /// Describes a program that did not start: whether it exited, and its last output.
-    pub(super) fn state(&self) -> String {
-        let (state, output) = match &self.end {
+    pub(super) fn describe_state(&self) -> String {
+        let (state, output) = match &self.last_exit {
             Some((status @ ..0, output)) => (format!("was killed by signal {}", -status), output.clone()),
             Some((status, output)) => (format!("exited with status {status}"), output.clone()),
             None => ("is still running".to_owned(), self.last_lines()),
@@ -190,21 +199,21 @@ impl LogFile {
 
     /// The last lines that give a reason, else the last of all.
     fn last_lines(&self) -> String {
-        let (reason, since) = &self.reason;
-        if !reason.is_empty() && *since <= LAST_LINES {
+        let (reason, lines_since_error) = &self.reason;
+        if !reason.is_empty() && *lines_since_error <= MAX_REASON_AGE_LINES {
             return reason.join(" | ");
         }
-        self.last.iter().map(String::as_str).collect::<Vec<_>>().join(" | ")
+        self.recent_lines.iter().map(String::as_str).collect::<Vec<_>>().join(" | ")
     }
 }
 
-fn gives_a_reason(line: &str) -> bool {
+fn is_error_line(line: &str) -> bool {
     let line = line.to_lowercase();
-    REASONS.iter().any(|word| line.contains(word)) && !is_of_a_backtrace(&line)
+    ERROR_KEYWORDS.iter().any(|word| line.contains(word)) && !is_backtrace_line(&line)
 }
 
 /// Whether a line says where a program was, as backtraces of Go, Java, JavaScript and Python do, and not why it ended.
-fn is_of_a_backtrace(line: &str) -> bool {
+fn is_backtrace_line(line: &str) -> bool {
     line.starts_with([' ', '\t']) || line.starts_with("goroutine ") || line.contains("(0x") || line.contains("({0x")
 }
 
@@ -213,26 +222,26 @@ mod tests {
     use super::*;
 
     #[test]
-    fn colours_are_no_part_of_what_a_program_said() {
-        let folder = tempfile::tempdir().unwrap();
-        let log = folder.path().join("log");
+    fn strips_ansi_colors() {
+        let dir = tempfile::tempdir().unwrap();
+        let log = dir.path().join("log");
         std::fs::write(&log, "\u{1b}[2m12:00:01\u{1b}[0m \u{1b}[31mERROR\u{1b}[0m no disk\n").unwrap();
-        let said = LogFile::new(log).last_words("n1", 1);
-        assert_eq!(said, "its program ended with status 1: 12:00:01 ERROR no disk");
+        let output = LogFile::new(log).describe_exit("n1", 1);
+        assert_eq!(output, "its program ended with status 1: 12:00:01 ERROR no disk");
     }
     #[test]
-    fn the_reason_of_an_end_is_found_above_a_long_backtrace() {
+    fn finds_the_exit_reason_above_a_long_backtrace() {
         let frames = "main.start({0xc000012345, 0x3})\n\t/src/error.go:12 +0x1d\n".repeat(40);
-        for (log, why) in [
+        for (log, expected_reason) in [
             (format!("starting\npanic: no leader\ngoroutine 1 [running]:\n{frames}"), "panic: no leader"),
             ("harmless error\nstarting\nloading\nloaded\nbad file\n".into(), "harmless error | starting | bad file"),
             (format!("one error\n{}bye\n", "working\n".repeat(300)), "working | working | bye"),
         ] {
-            let folder = tempfile::tempdir().unwrap();
-            let path = folder.path().join("log");
+            let dir = tempfile::tempdir().unwrap();
+            let path = dir.path().join("log");
             std::fs::write(&path, log).unwrap();
-            let said = LogFile::new(path).last_words("n1", 2);
-            assert_eq!(said, format!("its program ended with status 2: {why}"));
+            let output = LogFile::new(path).describe_exit("n1", 2);
+            assert_eq!(output, format!("its program ended with status 2: {expected_reason}"));
         }
     }
 
@@ -240,13 +249,13 @@ mod tests {
     fn a_flood_is_truncated_and_the_last_error_is_still_found() {
         let long_line = format!("{}\n", "x".repeat(MAX_LINE_BYTES - 1));
         for (flood, max_bytes) in
-            [(long_line.repeat(320), MOST_BYTES + (1 << 16)), ("x".repeat(20 << 20), 3 * MAX_LINE_BYTES)]
+            [(long_line.repeat(320), MAX_BYTES + (1 << 16)), ("x".repeat(20 << 20), 3 * MAX_LINE_BYTES)]
         {
-            let folder = tempfile::tempdir().unwrap();
-            let (path, log) = (folder.path().join("log"), crate::recording::log::Log::default());
+            let dir = tempfile::tempdir().unwrap();
+            let (path, log) = (dir.path().join("log"), crate::recording::log::Log::default());
             std::fs::write(&path, flood + "\nfatal: out of disk").unwrap();
-            let said = crate::recording::log::with(&log, || LogFile::new(path).last_words("n1", 2));
-            assert_eq!(said, "its program ended with status 2: fatal: out of disk");
+            let output = crate::recording::log::capture(&log, || LogFile::new(path).describe_exit("n1", 2));
+            assert_eq!(output, "its program ended with status 2: fatal: out of disk");
             assert!((MAX_LINE_BYTES..max_bytes).contains(&log.take().len()));
         }
     }

@@ -40,21 +40,23 @@ use std::time::Duration;
 
 use netsplit_processes::Error;
 
-use crate::cluster::NotAllowed;
+use crate::cluster::ProgramsNotAllowedError;
 pub use crate::cluster::node_program::{NodeProgram, address};
+#[doc(hidden)]
+pub use crate::compat::in_simulate_processes::*;
 use crate::recording::{EarlyEnd, Panicked};
 pub(crate) use engine::Programs;
 pub use support::{probe_engine, require_engine};
 
 /// Why the programs of a case can't run, or could not run on.
 #[derive(Debug, thiserror::Error)]
-pub enum NoPrograms {
+pub enum ProgramError {
     /// The engine can't run here, or a program did what can't be repeated.
     #[error("{0}{alternatives}", alternatives = support::alternatives(.0))]
     Engine(#[from] netsplit_processes::Error),
     /// Nobody here has chosen to run them.
     #[error(transparent)]
-    NotAllowed(#[from] NotAllowed),
+    NotAllowed(#[from] ProgramsNotAllowedError),
     /// A node has no program.
     #[error("node `{0}` has no program to run. Set `command` in the config file")]
     Missing(String),
@@ -102,17 +104,17 @@ pub enum NoPrograms {
     Folder(String),
 }
 
-impl NoPrograms {
+impl ProgramError {
     /// Whether every other run of this cluster would end so, too.
     #[doc(hidden)]
-    pub fn concerns_all(&self) -> bool {
-        !matches!(self, NoPrograms::Engine(Error::NotRepeatable { .. } | Error::Excess { .. } | Error::System { .. }))
+    pub fn affects_all_runs(&self) -> bool {
+        !matches!(self, ProgramError::Engine(Error::NotRepeatable { .. } | Error::Excess { .. } | Error::System { .. }))
     }
 
     /// A program that took more than it may is a finding; an `Err` if it is none.
-    pub(crate) fn into_finding(self) -> Result<Panicked, NoPrograms> {
+    pub(crate) fn into_finding(self) -> Result<Panicked, ProgramError> {
         match self {
-            NoPrograms::Engine(Error::Excess { ref node, ref program, ref excess }) => Ok(Panicked {
+            ProgramError::Engine(Error::Excess { ref node, ref program, ref excess }) => Ok(Panicked {
                 message: self.to_string(),
                 location: node.clone(),
                 backtrace: "the program was stopped because it exceeded a resource limit".into(),

@@ -12,18 +12,23 @@ use crate::plan::case::Case;
 use crate::recording::{Reading, log};
 
 /// From an answer to the next question. A number that is lower for a shorter time may not be seen.
-const PAUSE: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 impl Programs {
     /// Begins to ask each node that clients ask for each number.
-    pub(crate) fn watch_numbers(&self, case: &Case, net: &Net) {
+    pub(crate) fn start_polling_counters(&self, case: &Case, net: &Net) {
         let Some(cluster) = &case.plan.cluster else { return };
         let (start, deadline) = (Duration::from_millis(case.start_ms), Duration::from_millis(case.deadline_ms));
         for node in case.asked_nodes() {
             for (name, request) in &cluster.monotonic {
-                let reader =
-                    plugin::programs().number_reader(cluster, net, node.as_str().into(), request.clone(), deadline);
-                spawn_local(self.clone().watch(name.clone(), node.clone(), start, reader));
+                let reader = plugin::program_support().number_reader(
+                    cluster,
+                    net,
+                    node.as_str().into(),
+                    request.clone(),
+                    deadline,
+                );
+                spawn_local(self.clone().poll_counter(name.clone(), node.clone(), start, reader));
             }
         }
     }
@@ -33,19 +38,19 @@ impl Programs {
         std::mem::take(&mut self.0.borrow_mut().readings)
     }
 
-    async fn watch(self, name: String, node: String, start: Duration, mut reader: Box<dyn NumberReader>) {
-        let number = self.find(&node).expect("the node exists");
-        let starts = || self.0.borrow().nodes[number].starts;
+    async fn poll_counter(self, name: String, node: String, start: Duration, mut reader: Box<dyn NumberReader>) {
+        let node_index = self.find(&node).expect("the node exists");
+        let start_count = || self.0.borrow().nodes[node_index].start_count;
         sleep(start).await;
         loop {
-            let incarnation = starts();
+            let incarnation = start_count();
             let answer = reader.read().await;
             // Across a restart nobody knows which of two processes has answered.
             let answer =
-                if starts() == incarnation { answer } else { Err("the node restarted during the request".into()) };
+                if start_count() == incarnation { answer } else { Err("the node restarted during the request".into()) };
             let reading = Reading { name: name.clone(), node: node.clone(), incarnation, at: log::now(), answer };
             self.0.borrow_mut().readings.push(reading);
-            sleep(PAUSE).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
 }

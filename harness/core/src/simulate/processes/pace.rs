@@ -5,50 +5,56 @@ use std::time::{Duration, Instant};
 
 use super::engine::State;
 use crate::notice;
-use crate::recording::at;
+use crate::recording::format_timestamp;
 
 /// How often the time is looked at.
-const INTERVAL: Duration = Duration::from_secs(5);
+const SAMPLE_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Somebody wants to know when real time has taken so many times the simulated one, so many intervals in a row.
-const TOO_SLOW: [(u32, usize); 2] = [(4, 6), (50, 1)];
+const SLOWDOWN_THRESHOLDS: [(u32, usize); 2] = [(4, 6), (50, 1)];
 
 /// A loop without waiting makes more calls in an interval, on a busy machine too; a program that starts there makes fewer. One that
 /// starts, or prepares a node, is not spoken of after a single interval.
-const MANY_CALLS: u64 = 20_000;
+const BUSY_LOOP_SYSCALLS: u64 = 20_000;
 
 /// So many kinds of calls are named.
-const MOST_NAMED: usize = 3;
+const MAX_LISTED_SYSCALLS: usize = 3;
 
 /// How the simulated time has moved.
-pub(super) struct Pace {
-    looked: Instant,
-    at: Duration,
+pub(super) struct PaceMonitor {
+    last_sample: Instant,
+    last_sim_time: Duration,
     /// Real and simulated time of each interval.
     intervals: Vec<(Duration, Duration)>,
-    has_said: bool,
+    has_reported: bool,
 }
 
-impl Pace {
-    pub(super) fn new() -> Pace {
-        Pace { looked: now(), at: Duration::ZERO, intervals: Vec::new(), has_said: false }
+impl PaceMonitor {
+    pub(super) fn new() -> PaceMonitor {
+        PaceMonitor { last_sample: now(), last_sim_time: Duration::ZERO, intervals: Vec::new(), has_reported: false }
     }
 
     /// The real time of the interval that ends now, if one does.
-    fn look(&mut self, time: Duration) -> Option<Duration> {
-        let took = Some(self.looked.elapsed()).filter(|took| !self.has_said && *took >= INTERVAL)?;
-        self.intervals.push((took, time.saturating_sub(self.at)));
-        (self.looked, self.at) = (now(), time);
-        Some(took)
+    fn sample(&mut self, time: Duration) -> Option<Duration> {
+        let real_elapsed = Some(self.last_sample.elapsed())
+            .filter(|real_elapsed| !self.has_reported && *real_elapsed >= SAMPLE_INTERVAL)?;
+        self.intervals.push((real_elapsed, time.saturating_sub(self.last_sim_time)));
+        (self.last_sample, self.last_sim_time) = (now(), time);
+        Some(real_elapsed)
     }
 }
 
 /// The real and the simulated time of the last intervals, if these were too slow.
-fn too_slow(intervals: &[(Duration, Duration)]) -> Option<(Duration, Duration)> {
-    TOO_SLOW.into_iter().find_map(|(slowness, count)| {
-        let last = &intervals[intervals.len().checked_sub(count)?..];
-        let sums = || (last.iter().map(|(took, _)| took).sum(), last.iter().map(|(_, moved)| moved).sum());
-        last.iter().all(|(took, moved)| *moved * slowness < *took).then(sums)
+fn detect_slowdown(intervals: &[(Duration, Duration)]) -> Option<(Duration, Duration)> {
+    SLOWDOWN_THRESHOLDS.into_iter().find_map(|(slowdown, count)| {
+        let recent = &intervals[intervals.len().checked_sub(count)?..];
+        let sums = || {
+            (
+                recent.iter().map(|(real_elapsed, _)| real_elapsed).sum(),
+                recent.iter().map(|(_, sim_elapsed)| sim_elapsed).sum(),
+            )
+        };
+        recent.iter().all(|(real_elapsed, sim_elapsed)| *sim_elapsed * slowdown < *real_elapsed).then(sums)
     })
 }
 
@@ -59,28 +65,31 @@ fn now() -> Instant {
 
 impl State {
     /// Says once a run which node calls what, if that keeps the time from moving.
-    pub(super) fn watch_pace(&mut self, time: Duration) {
-        let Some(interval) = self.pace.look(time) else { return };
+    pub(super) fn check_pace(&mut self, time: Duration) {
+        let Some(interval) = self.pace.sample(time) else { return };
         let calls = self.nodes.iter().map(|node| self.engine.take_calls(node.id)).collect::<Vec<_>>();
-        let Some((took, moved)) = too_slow(&self.pace.intervals) else { return };
+        let Some((real_elapsed, sim_elapsed)) = detect_slowdown(&self.pace.intervals) else { return };
         let total = |calls: &[(&str, u64)]| calls.iter().map(|(_, count)| count).sum::<u64>();
         let busiest = self.nodes.iter().zip(&calls).max_by_key(|(_, calls)| total(calls));
         let Some((node, calls)) = busiest.filter(|(_, calls)| !calls.is_empty()) else { return };
-        let may_be_starting = node.is_preparing || total(calls) < MANY_CALLS;
-        if may_be_starting && took == interval {
+        let may_be_starting = node.is_preparing || total(calls) < BUSY_LOOP_SYSCALLS;
+        if may_be_starting && real_elapsed == interval {
             return;
         }
-        self.pace.has_said = true;
-        let all = total(calls);
-        let shares = calls.iter().take(MOST_NAMED).map(|&(name, count)| format!("{name} {}%", 100 * count / all));
+        self.pace.has_reported = true;
+        let total_calls = total(calls);
+        let shares = calls
+            .iter()
+            .take(MAX_LISTED_SYSCALLS)
+            .map(|&(name, count)| format!("{name} {}%", 100 * count / total_calls));
         let shares = shares.collect::<Vec<_>>().join(", ");
-        let (name, took, interval) = (&node.name, took.as_secs(), interval.as_secs());
+        let (name, real_elapsed, interval) = (&node.name, real_elapsed.as_secs(), interval.as_secs());
         // It depends on the real machine, so it is not for the log: those of equal runs are equal.
-        notice::give(&format!(
-            "simulated time is advancing slowly: {} in {took} s of real time (now at {}). The busiest node is \
-             {name}, with {all} system calls in the last {interval} s ({shares})",
-            at(moved),
-            at(time)
+        notice::emit(&format!(
+            "simulated time is advancing slowly: {} in {real_elapsed} s of real time (now at {}). The busiest node is \
+             {name}, with {total_calls} system calls in the last {interval} s ({shares})",
+            format_timestamp(sim_elapsed),
+            format_timestamp(time)
         ));
     }
 }
@@ -90,14 +99,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_standstill_is_said_at_once_and_a_crawl_when_it_has_lasted() {
-        let said = |moved_ms: &[u64]| {
-            let intervals: Vec<_> = moved_ms.iter().map(|ms| (INTERVAL, Duration::from_millis(*ms))).collect();
-            too_slow(&intervals).map(|(took, moved)| (took.as_secs(), moved.as_millis()))
+    fn reports_a_stall_immediately_and_a_slowdown_when_sustained() {
+        let detect = |moved_ms: &[u64]| {
+            let intervals: Vec<_> = moved_ms.iter().map(|ms| (SAMPLE_INTERVAL, Duration::from_millis(*ms))).collect();
+            detect_slowdown(&intervals)
+                .map(|(real_elapsed, sim_elapsed)| (real_elapsed.as_secs(), sim_elapsed.as_millis()))
         };
-        assert_eq!(said(&[9000, 20]), Some((5, 20)));
-        assert_eq!(said(&[9000, 500, 500, 500, 500, 500]), None);
-        assert_eq!(said(&[9000, 500, 500, 500, 500, 500, 500]), Some((30, 3000)));
-        assert_eq!(said(&[2000; 20]), None);
+        assert_eq!(detect(&[9000, 20]), Some((5, 20)));
+        assert_eq!(detect(&[9000, 500, 500, 500, 500, 500]), None);
+        assert_eq!(detect(&[9000, 500, 500, 500, 500, 500, 500]), Some((30, 3000)));
+        assert_eq!(detect(&[2000; 20]), None);
     }
 }

@@ -8,61 +8,64 @@ use netsplit_runtime::net::Net;
 use tokio::task::spawn_local;
 use tokio::time::{Instant, sleep};
 
-use super::NoPrograms;
+use super::ProgramError;
 use super::engine::Programs;
 use crate::plan::case::Case;
 
 /// How long it waits before it asks a node again.
-const AGAIN: Duration = Duration::from_millis(50);
+const RETRY_DELAY: Duration = Duration::from_millis(50);
 
 impl Programs {
     /// Asks all nodes that clients will ask until each can be used. One that can't when the main phase begins ends the run; a main
     /// phase that begins at once waits for none.
-    pub(crate) fn await_all(&self, case: &Case, net: &Net) {
+    pub(crate) fn start_health_checks(&self, case: &Case, net: &Net) {
         if case.start_ms > 0 {
             if case.settings().checks_exits {
                 spawn_local(self.clone().watch_startup_loops(Duration::from_millis(case.start_ms)));
             }
             for node in case.asked_nodes() {
-                spawn_local(self.clone().await_one(case.clone(), net.clone(), node));
+                spawn_local(self.clone().wait_until_ready(case.clone(), net.clone(), node));
             }
         }
     }
 
-    async fn await_one(self, case: Case, net: Net, node: String) {
+    async fn wait_until_ready(self, case: Case, net: Net, node: String) {
         let deployment = case.deployment();
         let Some(server) = deployment.server() else { return };
-        let (began, within) = (Instant::now(), Duration::from_millis(case.start_ms));
+        let (start_time, startup_timeout) = (Instant::now(), Duration::from_millis(case.start_ms));
         let host: Arc<str> = node.as_str().into();
-        let mut before = None;
+        let mut previous_error = None;
         loop {
-            let left = within.saturating_sub(began.elapsed());
-            let tried = server.try_ready(&net, &host, left.min(Duration::from_millis(case.deadline_ms)));
-            let Err(error) = tried.await else { return };
-            if began.elapsed() + AGAIN >= within {
+            let remaining = startup_timeout.saturating_sub(start_time.elapsed());
+            let attempt = server.try_ready(&net, &host, remaining.min(Duration::from_millis(case.deadline_ms)));
+            let Err(error) = attempt.await else { return };
+            if start_time.elapsed() + RETRY_DELAY >= startup_timeout {
                 let state = &mut *self.0.borrow_mut();
-                let known = state.nodes.iter().find(|known| known.name == node).expect("the node exists");
+                let node_state =
+                    state.nodes.iter().find(|node_state| node_state.name == node).expect("the node exists");
                 let port = case.plan.cluster.as_ref().and_then(|cluster| cluster.ready.as_ref()?.port);
-                let mut log = known.log.state();
+                let mut log = node_state.log.describe_state();
                 if case.settings().diagnoses_config {
-                    log =
-                        format!("{log} {}", advice(known.log.exit_status(), &known.ports, port.unwrap_or(state.port)));
+                    log = format!(
+                        "{log} {}",
+                        startup_advice(node_state.log.exit_status(), &node_state.ports, port.unwrap_or(state.port))
+                    );
                 }
                 // The last try was cut short, so its silence says nothing where the one before it had an answer.
-                let error = before.filter(|_| began.elapsed() >= within).unwrap_or(error);
+                let error = previous_error.filter(|_| start_time.elapsed() >= startup_timeout).unwrap_or(error);
                 // An error can quote a response body of several lines.
                 let error = error.to_string().split_whitespace().collect::<Vec<_>>().join(" ");
                 let answer = format!("last health check: {error}");
-                return state.fail(NoPrograms::NotReady { node, within, answer, log });
+                return state.fail(ProgramError::NotReady { node, within: startup_timeout, answer, log });
             }
-            before = Some(error);
-            sleep(AGAIN).await;
+            previous_error = Some(error);
+            sleep(RETRY_DELAY).await;
         }
     }
 }
 
 /// Suggests what to change in the config file, given the program's last exit, the ports it listens on, and the port that was checked.
-pub(super) fn advice(exit_status: Option<i32>, ports: &BTreeSet<u16>, port: u16) -> String {
+pub(super) fn startup_advice(exit_status: Option<i32>, ports: &BTreeSet<u16>, port: u16) -> String {
     match exit_status {
         Some(0) => "Check that `command` keeps the server running in the foreground.".to_owned(),
         Some(_) => "Check `command` and the files and environment variables that the program needs.".to_owned(),
@@ -85,7 +88,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_advice_names_the_key_that_fits_the_failure() {
+    fn advice_names_the_relevant_config_key() {
         for (exit_status, ports, expected) in [
             (Some(0), vec![], "foreground"),
             (Some(1), vec![80], "Check `command`"),
@@ -93,7 +96,7 @@ mod tests {
             (None, vec![80, 7000], "`health_check`"),
             (None, vec![8080], "listens on port 8080, but clients connect to port 80. Set `port`"),
         ] {
-            let advice = advice(exit_status, &BTreeSet::from_iter(ports), 80);
+            let advice = startup_advice(exit_status, &BTreeSet::from_iter(ports), 80);
             assert!(advice.contains(expected), "{advice}");
         }
     }

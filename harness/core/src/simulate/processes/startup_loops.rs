@@ -6,18 +6,18 @@ use std::time::Duration;
 
 use tokio::time::{Instant, sleep};
 
-use super::NoPrograms;
+use super::ProgramError;
 use super::engine::{Node, Programs, State};
-use super::ready::advice;
+use super::ready::startup_advice;
 use crate::plan::CLIENTS;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Number of failures after which a cluster is hopeless if all of its nodes keep failing.
-const MAX_FAILURES_OF_ALL: usize = 5;
+const MAX_FAILURES_IF_ALL_FAIL: usize = 5;
 
 /// Number of failures after which a node is hopeless if all healthy nodes are listening and idle.
-const MAX_FAILURES_BESIDE_IDLE: usize = 10;
+const MAX_FAILURES_IF_PEERS_IDLE: usize = 10;
 
 /// A node without a failure for this long is considered healthy again.
 const HEALTHY_AFTER: Duration = Duration::from_secs(10);
@@ -25,27 +25,34 @@ const HEALTHY_AFTER: Duration = Duration::from_secs(10);
 impl Programs {
     /// Watches all nodes for `start`, and fails the run if one is in a hopeless crash loop.
     pub(super) async fn watch_startup_loops(self, start: Duration) {
-        let began = Instant::now();
+        let start_time = Instant::now();
         let (mut activity, mut idle_since) = (Vec::new(), Duration::ZERO);
-        while began.elapsed() + POLL_INTERVAL < start {
+        while start_time.elapsed() + POLL_INTERVAL < start {
             sleep(POLL_INTERVAL).await;
             let state = &mut *self.0.borrow_mut();
             let now = state.engine.now();
             let nodes = state.nodes.iter().filter(|node| node.name != CLIENTS);
             let (failing, healthy): (Vec<&Node>, Vec<&Node>) =
-                nodes.partition(|node| failures(state, node, now.saturating_sub(HEALTHY_AFTER)) > 0);
+                nodes.partition(|node| count_failures(state, node, now.saturating_sub(HEALTHY_AFTER)) > 0);
             let current: Vec<_> = healthy.iter().map(|node| (node.ports.len(), node.log.activity())).collect();
             if current != activity || healthy.iter().any(|node| node.ports.is_empty()) {
                 (activity, idle_since) = (current, now);
             }
-            let max_failures = if healthy.is_empty() { MAX_FAILURES_OF_ALL } else { MAX_FAILURES_BESIDE_IDLE };
-            let is_hopeless = |node: &&Node| failures(state, node, idle_since) >= max_failures;
-            if let Some(node) = failing.first().filter(|_| failing.iter().all(is_hopeless)) {
-                let error = NoPrograms::NotReady {
+            let max_failures = if healthy.is_empty() { MAX_FAILURES_IF_ALL_FAIL } else { MAX_FAILURES_IF_PEERS_IDLE };
+            let has_reached_limit = |node: &&Node| count_failures(state, node, idle_since) >= max_failures;
+            if let Some(node) = failing.first().filter(|_| failing.iter().all(has_reached_limit)) {
+                let error = ProgramError::NotReady {
                     node: node.name.clone(),
-                    within: Duration::from_secs(began.elapsed().as_secs() + 1),
-                    answer: format!("it is in a crash loop and failed {} times", failures(state, node, Duration::ZERO)),
-                    log: format!("{} {}", node.log.state(), advice(node.log.exit_status(), &node.ports, state.port)),
+                    within: Duration::from_secs(start_time.elapsed().as_secs() + 1),
+                    answer: format!(
+                        "it is in a crash loop and failed {} times",
+                        count_failures(state, node, Duration::ZERO)
+                    ),
+                    log: format!(
+                        "{} {}",
+                        node.log.describe_state(),
+                        startup_advice(node.log.exit_status(), &node.ports, state.port)
+                    ),
                 };
                 return state.fail(error);
             }
@@ -54,7 +61,7 @@ impl Programs {
 }
 
 /// Counts how often the node's program has exited with an error since `since`.
-fn failures(state: &State, node: &Node, since: Duration) -> usize {
+fn count_failures(state: &State, node: &Node, since: Duration) -> usize {
     let exits = state.statuses.get(&node.name).into_iter().flatten();
     exits.filter(|(at, status)| *at >= since && *status != 0).count()
 }

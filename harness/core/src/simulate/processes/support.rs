@@ -2,22 +2,22 @@
 
 use netsplit_processes::{Bounds, Engine, Error, Machine, Platform, Program};
 
-use super::NoPrograms;
+use super::ProgramError;
 
 /// Fails if the platform does not support the engine. Call it before looking for a program, because installing one would not help.
-pub fn require_engine() -> Result<(), NoPrograms> {
+pub fn require_engine() -> Result<(), ProgramError> {
     if Platform::current().supports_engine() { Ok(()) } else { Err(Error::WrongSystem.into()) }
 }
 
 /// Fails if the platform does not support `--real-time`.
-pub(super) fn require_real_time() -> Result<(), NoPrograms> {
+pub(super) fn require_real_time() -> Result<(), ProgramError> {
     if Platform::current().supports_real_time() { Ok(()) } else { Err(Error::WrongSystem.into()) }
 }
 
 /// Runs a trivial program under the engine, which reveals whether ptrace is allowed.
-pub fn probe_engine() -> Result<(), NoPrograms> {
+pub fn probe_engine() -> Result<(), ProgramError> {
     require_engine()?;
-    let directory = tempfile::tempdir().map_err(|error| NoPrograms::Folder(error.to_string()))?;
+    let directory = tempfile::tempdir().map_err(|error| ProgramError::Folder(error.to_string()))?;
     let mut engine = Engine::new(0, directory.path(), Bounds::default())?;
     let node = engine.add_node(Machine { name: "n1".into(), address: [10, 0, 0, 1].into() })?;
     engine.start(node, &Program::new("/bin/sh").args(["-c", ":"]))?;
@@ -28,7 +28,7 @@ pub fn probe_engine() -> Result<(), NoPrograms> {
 /// Returns the text to append to an error that means that the engine is unavailable. It is empty for other errors.
 pub(super) fn alternatives(error: &Error) -> String {
     let platform = Platform::current();
-    let remedy = match error {
+    let fix = match error {
         Error::TracingForbidden(_) => {
             "allow ptrace (in Docker: `--cap-add SYS_PTRACE` and the default seccomp profile)"
         }
@@ -41,5 +41,5 @@ pub(super) fn alternatives(error: &Error) -> String {
     } else {
         ""
     };
-    format!(". Alternatives: {remedy}{real_time}; or run a simulated system (`netsplit list systems`)")
+    format!(". Alternatives: {fix}{real_time}; or run a simulated system (`netsplit list systems`)")
 }

@@ -8,7 +8,7 @@ use bytes::Bytes;
 use flate2::read::{DeflateDecoder, MultiGzDecoder, ZlibDecoder};
 
 use super::wire::{MAX_RESPONSE_BYTES, WireError};
-use crate::cluster::values::brief;
+use crate::cluster::values::excerpt;
 
 /// The maximum number of codings that are applied to one body.
 const MAX_CODINGS: usize = 4;
@@ -33,11 +33,12 @@ pub(super) fn decode_body(headers: &HeaderMap, mut body: Bytes) -> Result<Bytes,
 }
 
 fn decode(coding: &str, mut input: &[u8]) -> Result<Vec<u8>, WireError> {
-    let invalid = |error: &dyn std::fmt::Display| WireError::malformed(format!("invalid {coding} data: {error}"));
+    let invalid_data_error =
+        |error: &dyn std::fmt::Display| WireError::malformed(format!("invalid {coding} data: {error}"));
     let mut output = Vec::new();
     let mut append = |decoder: &mut dyn Read| {
-        let room = MAX_RESPONSE_BYTES + 1 - output.len();
-        decoder.take(room as u64).read_to_end(&mut output).map_err(|error| invalid(&error))?;
+        let remaining_bytes = MAX_RESPONSE_BYTES + 1 - output.len();
+        decoder.take(remaining_bytes as u64).read_to_end(&mut output).map_err(|error| invalid_data_error(&error))?;
         if output.len() > MAX_RESPONSE_BYTES { Err(WireError::TooLarge) } else { Ok(()) }
     };
     match coding {
@@ -48,10 +49,13 @@ fn decode(coding: &str, mut input: &[u8]) -> Result<Vec<u8>, WireError> {
         "br" => append(&mut brotli_decompressor::Decompressor::new(input, 4096))?,
         "zstd" => {
             while !input.is_empty() {
-                append(&mut ruzstd::decoding::StreamingDecoder::new(&mut input).map_err(|error| invalid(&error))?)?;
+                append(
+                    &mut ruzstd::decoding::StreamingDecoder::new(&mut input)
+                        .map_err(|error| invalid_data_error(&error))?,
+                )?;
             }
         }
-        _ => return Err(WireError::malformed(format!("the content coding `{}` is not supported", brief(coding)))),
+        _ => return Err(WireError::malformed(format!("the content coding `{}` is not supported", excerpt(coding)))),
     }
     Ok(output)
 }

@@ -7,10 +7,10 @@ use serde_json::Value as Json;
 use sha1::{Digest, Sha1};
 
 use super::sql::{ErrorClass, QueryError, QueryResult};
-use super::statements::verbs;
+use super::statements::leading_keywords;
 use super::wire::{Transport, Wire, WireError};
 use crate::cluster::request_config::Login;
-use crate::cluster::values::brief;
+use crate::cluster::values::excerpt;
 
 /// `LONG_PASSWORD`, `PROTOCOL_41`, `TRANSACTIONS`, `SECURE_CONNECTION`, `MULTI_STATEMENTS`, `MULTI_RESULTS` and `PLUGIN_AUTH`.
 /// `FOUND_ROWS` is off, so that `SET v = IF(v = old, new, v)` counts a row only if it changed.
@@ -37,7 +37,7 @@ const EOF: u8 = 0xFE;
 const ERROR: u8 = 0xFF;
 
 /// The statements whose count of affected rows is meaningful. The protocol reports 0 for all others, such as `COMMIT`.
-const CHANGES_ROWS: &[&str] = &["INSERT", "UPDATE", "DELETE", "REPLACE", "WITH"];
+const ROW_CHANGING_VERBS: &[&str] = &["INSERT", "UPDATE", "DELETE", "REPLACE", "WITH"];
 
 fn classify_error(code: u16, sqlstate: &str) -> ErrorClass {
     match code {
@@ -55,21 +55,21 @@ pub(super) async fn log_in(wire: &mut Wire<impl Transport>, login: &Login) -> Re
     let user = login.user.as_deref().unwrap_or("root");
     let password = login.password.as_deref().unwrap_or_default();
     let database = login.database.as_deref().filter(|name| !name.is_empty());
-    let salt = greeting_salt(&receive(wire).await?).ok_or_else(|| invalid("greeting"))?;
+    let salt = greeting_salt(&receive(wire).await?).ok_or_else(|| malformed_error("greeting"))?;
     let proof = native_password_proof(password, &salt);
-    let mut hello = BytesMut::new();
-    hello.put_u32_le(CAPABILITIES | database.map_or(0, |_| CONNECT_WITH_DB));
-    hello.put_u32_le(MAX_PACKET_BYTES);
-    hello.put_u8(UTF8MB4);
-    hello.put_bytes(0, 23);
-    hello.put_slice(user.as_bytes());
-    hello.put_slice(&[0, u8::try_from(proof.len()).expect("a SHA-1 digest has 20 bytes")]);
-    hello.put_slice(&proof);
+    let mut handshake = BytesMut::new();
+    handshake.put_u32_le(CAPABILITIES | database.map_or(0, |_| CONNECT_WITH_DB));
+    handshake.put_u32_le(MAX_PACKET_BYTES);
+    handshake.put_u8(UTF8MB4);
+    handshake.put_bytes(0, 23);
+    handshake.put_slice(user.as_bytes());
+    handshake.put_slice(&[0, u8::try_from(proof.len()).expect("a SHA-1 digest has 20 bytes")]);
+    handshake.put_slice(&proof);
     for text in database.map(str::as_bytes).into_iter().chain([NATIVE_PASSWORD]) {
-        hello.put_slice(text);
-        hello.put_u8(0);
+        handshake.put_slice(text);
+        handshake.put_u8(0);
     }
-    send(wire, 1, &hello).await?;
+    send(wire, 1, &handshake).await?;
     let mut response = receive(wire).await?;
     // The server can switch to another plugin or salt. Every plugin represents an empty password as an empty packet.
     if let Some(switch) = response.strip_prefix(&[EOF]) {
@@ -83,7 +83,7 @@ pub(super) async fn log_in(wire: &mut Wire<impl Transport>, login: &Login) -> Re
         let hint = "use mysql_native_password or an empty password";
         return Err(QueryError::Client(format!("unsupported authentication plugin for `{user}`; {hint}")));
     }
-    if parse_ok(response).ok_or_else(|| invalid("OK packet"))?.1 & AUTOCOMMIT == 0 {
+    if parse_ok(response).ok_or_else(|| malformed_error("OK packet"))?.1 & AUTOCOMMIT == 0 {
         query(wire, "SET autocommit = 1").await?;
     }
     Ok(())
@@ -108,7 +108,7 @@ fn native_password_proof(password: &str, salt: &[u8]) -> Vec<u8> {
 /// Runs a query, which may consist of several statements or call a procedure.
 pub(super) async fn query(wire: &mut Wire<impl Transport>, sql: &str) -> Result<QueryResult, QueryError> {
     send(wire, 0, &[&[COM_QUERY], sql.as_bytes()].concat()).await?;
-    let mut verbs = verbs(sql).into_iter().peekable();
+    let mut verbs = leading_keywords(sql).into_iter().peekable();
     let (mut result, mut may_have_committed) = (QueryResult::default(), false);
     loop {
         let (content, status) = match read_result(wire).await {
@@ -119,11 +119,11 @@ pub(super) async fn query(wire: &mut Wire<impl Transport>, sql: &str) -> Result<
             other => other?,
         };
         match content {
-            Content::AffectedRows(count) => {
-                let is_meaningful = verbs.next().is_some_and(|verb| CHANGES_ROWS.contains(&verb.as_str()));
+            ResultContent::AffectedRows(count) => {
+                let is_meaningful = verbs.next().is_some_and(|verb| ROW_CHANGING_VERBS.contains(&verb.as_str()));
                 result.row_counts.extend(is_meaningful.then_some(count));
             }
-            Content::Rows(rows) => {
+            ResultContent::Rows(rows) => {
                 // A procedure returns any number of result sets, followed by an OK packet.
                 verbs.next_if(|verb| verb != "CALL");
                 result.result_sets.push(rows);
@@ -138,21 +138,21 @@ pub(super) async fn query(wire: &mut Wire<impl Transport>, sql: &str) -> Result<
 }
 
 /// The content of one result.
-enum Content {
+enum ResultContent {
     AffectedRows(u64),
     /// The first column of each row.
     Rows(Vec<Json>),
 }
 
 /// Reads one result and the status flags that follow it.
-async fn read_result(wire: &mut Wire<impl Transport>) -> Result<(Content, u16), QueryError> {
-    let mut first = receive(wire).await?;
-    if first.starts_with(&[OK]) {
-        let (count, status) = parse_ok(first).ok_or_else(|| invalid("OK packet"))?;
-        return Ok((Content::AffectedRows(count), status));
+async fn read_result(wire: &mut Wire<impl Transport>) -> Result<(ResultContent, u16), QueryError> {
+    let mut first_packet = receive(wire).await?;
+    if first_packet.starts_with(&[OK]) {
+        let (count, status) = parse_ok(first_packet).ok_or_else(|| malformed_error("OK packet"))?;
+        return Ok((ResultContent::AffectedRows(count), status));
     }
-    let column_count = take_integer(&mut first).ok_or_else(|| invalid("column count"))?;
-    let column_type = column_type(receive(wire).await?).ok_or_else(|| invalid("column definition"))?;
+    let column_count = take_integer(&mut first_packet).ok_or_else(|| malformed_error("column count"))?;
+    let column_type = column_type(receive(wire).await?).ok_or_else(|| malformed_error("column definition"))?;
     // This skips the other columns and the EOF packet after them.
     for _ in 0..column_count {
         receive(wire).await?;
@@ -161,9 +161,9 @@ async fn read_result(wire: &mut Wire<impl Transport>) -> Result<(Content, u16), 
     loop {
         let packet = receive(wire).await?;
         if let [EOF, _, _, low, high] = *packet {
-            return Ok((Content::Rows(rows), u16::from_le_bytes([low, high])));
+            return Ok((ResultContent::Rows(rows), u16::from_le_bytes([low, high])));
         }
-        rows.push(first_column(packet, column_type).ok_or_else(|| invalid("row"))?);
+        rows.push(parse_first_column(packet, column_type).ok_or_else(|| malformed_error("row"))?);
     }
 }
 
@@ -177,10 +177,10 @@ async fn send(wire: &mut Wire<impl Transport>, sequence: u8, body: &[u8]) -> Res
 async fn receive(wire: &mut Wire<impl Transport>) -> Result<Bytes, QueryError> {
     let length = wire.take(4).await?.get_u32_le() & MAX_PACKET_BYTES;
     let body = wire.take(length as usize).await?.freeze();
-    if body.starts_with(&[ERROR]) { Err(server_error(body.slice(1..))) } else { Ok(body) }
+    if body.starts_with(&[ERROR]) { Err(parse_server_error(body.slice(1..))) } else { Ok(body) }
 }
 
-fn invalid(part: &str) -> WireError {
+fn malformed_error(part: &str) -> WireError {
     WireError::malformed(format!("invalid MySQL {part}"))
 }
 
@@ -198,7 +198,7 @@ fn take_integer(bytes: &mut Bytes) -> Option<u64> {
         0xFC => bytes.try_get_uint_le(2).ok(),
         0xFD => bytes.try_get_uint_le(3).ok(),
         0xFE => bytes.try_get_u64_le().ok(),
-        small => Some(small.into()),
+        one_byte_value => Some(one_byte_value.into()),
     }
 }
 
@@ -216,7 +216,7 @@ fn column_type(mut definition: Bytes) -> Option<u8> {
     definition.get(7).copied()
 }
 
-fn first_column(mut row: Bytes, column_type: u8) -> Option<Json> {
+fn parse_first_column(mut row: Bytes, column_type: u8) -> Option<Json> {
     if row.starts_with(&[NULL]) {
         return Some(Json::Null);
     }
@@ -227,9 +227,9 @@ fn first_column(mut row: Bytes, column_type: u8) -> Option<Json> {
     })
 }
 
-fn server_error(mut body: Bytes) -> QueryError {
+fn parse_server_error(mut body: Bytes) -> QueryError {
     let code = body.try_get_u16_le().unwrap_or_default();
     let text = String::from_utf8_lossy(&body);
     let (sqlstate, message) = text.strip_prefix('#').and_then(|rest| rest.split_at_checked(5)).unwrap_or(("", &text));
-    QueryError::Server(format!("{} ({code})", brief(message)), classify_error(code, sqlstate))
+    QueryError::Server(format!("{} ({code})", excerpt(message)), classify_error(code, sqlstate))
 }

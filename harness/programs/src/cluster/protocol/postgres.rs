@@ -16,19 +16,20 @@ use super::scram;
 use super::sql::{ErrorClass, QueryError, QueryResult};
 use super::wire::{Transport, Wire, WireError};
 use crate::cluster::request_config::Login;
-use crate::cluster::values::brief;
+use crate::cluster::values::excerpt;
 
 /// The default user and the default database.
 const DEFAULT_NAME: &str = "postgres";
 
 /// The SQLSTATE classes that roll a statement back. The classes for connections (08), resources (53), operators (57), the system (58)
 /// and internal errors (XX) are absent, because a pooler or a distributed database may raise them while a commit continues.
-const ROLLED_BACK: &[&str] = &["0A", "21", "22", "23", "25", "28", "3D", "3F", "40", "42", "44", "54", "55", "P0"];
+const ROLLBACK_SQLSTATE_CLASSES: &[&str] =
+    &["0A", "21", "22", "23", "25", "28", "3D", "3F", "40", "42", "44", "54", "55", "P0"];
 
 /// The OIDs of the column types whose text needs decoding.
-const BOOL: u32 = 16;
-const BYTEA: u32 = 17;
-const VOID: u32 = 2278;
+const BOOL_OID: u32 = 16;
+const BYTEA_OID: u32 = 17;
+const VOID_OID: u32 = 2278;
 
 /// Classifies an error that does not end the connection.
 fn classify_error(sqlstate: &str) -> ErrorClass {
@@ -37,7 +38,7 @@ fn classify_error(sqlstate: &str) -> ErrorClass {
         "40003" => ErrorClass::Unknown,
         // read_only_sql_transaction, which is a standby's response to a write
         "25006" => ErrorClass::Unavailable,
-        _ if ROLLED_BACK.iter().any(|class| sqlstate.starts_with(class)) => ErrorClass::RolledBack,
+        _ if ROLLBACK_SQLSTATE_CLASSES.iter().any(|class| sqlstate.starts_with(class)) => ErrorClass::RolledBack,
         _ => ErrorClass::Unknown,
     }
 }
@@ -65,15 +66,15 @@ pub(super) async fn log_in(wire: &mut Wire<impl Transport>, login: &Login) -> Re
             }
             Message::AuthenticationSasl(_) => {
                 password()?;
-                let first = scram::CLIENT_FIRST.as_bytes();
-                send(wire, |out| frontend::sasl_initial_response(SCRAM_SHA_256, first, out)).await?;
+                let client_first = scram::CLIENT_FIRST.as_bytes();
+                send(wire, |out| frontend::sasl_initial_response(SCRAM_SHA_256, client_first, out)).await?;
             }
             Message::AuthenticationSaslContinue(body) => {
-                let response = scram::client_final(scram::CLIENT_FIRST, body.data(), password()?);
+                let response = scram::build_client_final(scram::CLIENT_FIRST, body.data(), password()?);
                 let response = response.ok_or_else(|| WireError::malformed("invalid SCRAM challenge"))?;
                 send(wire, |out| frontend::sasl_response(response.as_bytes(), out)).await?;
             }
-            Message::ErrorResponse(body) => return Err(server_error(&body)?.0),
+            Message::ErrorResponse(body) => return Err(parse_server_error(&body)?.0),
             _ => break,
         }
     }
@@ -99,10 +100,10 @@ async fn receive(wire: &mut Wire<impl Transport>) -> Result<Message, WireError> 
     // The length is checked here because `Message::parse` allocates as much memory as the header announces.
     let length = (&wire.peek(5).await?[1..]).get_u32() as usize;
     let mut frame = wire.take(length.max(4).saturating_add(1)).await?;
-    Message::parse(&mut frame).map_err(invalid)?.ok_or_else(|| invalid("truncated"))
+    Message::parse(&mut frame).map_err(invalid_message)?.ok_or_else(|| invalid_message("truncated"))
 }
 
-fn invalid(error: impl std::fmt::Display) -> WireError {
+fn invalid_message(error: impl std::fmt::Display) -> WireError {
     WireError::malformed(format!("invalid PostgreSQL message: {error}"))
 }
 
@@ -110,24 +111,26 @@ fn invalid(error: impl std::fmt::Display) -> WireError {
 async fn read_results(wire: &mut Wire<impl Transport>) -> Result<QueryResult, QueryError> {
     let (mut result, mut failure) = (QueryResult::default(), None);
     // The type of the first column and the rows of the current statement, if it returns rows.
-    let mut current: Option<(u32, Vec<Json>)> = None;
+    let mut current_result_set: Option<(u32, Vec<Json>)> = None;
     loop {
         match receive(wire).await? {
             Message::RowDescription(body) => {
-                let first = body.fields().next().map_err(invalid)?;
-                current = Some((first.map_or(0, |field| field.type_oid()), Vec::new()));
+                let first_field = body.fields().next().map_err(invalid_message)?;
+                current_result_set = Some((first_field.map_or(0, |field| field.type_oid()), Vec::new()));
             }
             Message::DataRow(row) => {
-                let (type_oid, rows) = current.get_or_insert_default();
+                let (type_oid, rows) = current_result_set.get_or_insert_default();
                 rows.push(first_column(&row, *type_oid)?);
             }
             Message::CommandComplete(body) => {
-                let tag = body.tag().map_err(invalid)?;
-                result.row_counts.extend(changed_rows(tag));
+                let tag = body.tag().map_err(invalid_message)?;
+                result.row_counts.extend(parse_row_count(tag));
                 result.rolled_back = tag == "ROLLBACK";
-                result.result_sets.extend(current.take().filter(|(oid, _)| *oid != VOID).map(|(_, rows)| rows));
+                result
+                    .result_sets
+                    .extend(current_result_set.take().filter(|(oid, _)| *oid != VOID_OID).map(|(_, rows)| rows));
             }
-            Message::ErrorResponse(body) => match server_error(&body)? {
+            Message::ErrorResponse(body) => match parse_server_error(&body)? {
                 (error, true) => return Err(error),
                 (error, false) => failure = Some(error),
             },
@@ -145,14 +148,14 @@ async fn read_results(wire: &mut Wire<impl Transport>) -> Result<QueryResult, Qu
 
 /// Decodes the first column of a row. A row without columns is an empty value.
 fn first_column(row: &DataRowBody, type_oid: u32) -> Result<Json, WireError> {
-    let text = match row.ranges().next().map_err(invalid)? {
+    let text = match row.ranges().next().map_err(invalid_message)? {
         None => return Ok("".into()),
         Some(None) => return Ok(Json::Null),
         Some(Some(range)) => String::from_utf8_lossy(&row.buffer()[range]),
     };
     let decoded = match type_oid {
-        BOOL => Some(Json::Bool(text.starts_with('t'))),
-        BYTEA => text.strip_prefix("\\x").and_then(decode_hex).map(|bytes| String::from_utf8_lossy(&bytes).into()),
+        BOOL_OID => Some(Json::Bool(text.starts_with('t'))),
+        BYTEA_OID => text.strip_prefix("\\x").and_then(decode_hex).map(|bytes| String::from_utf8_lossy(&bytes).into()),
         _ => None,
     };
     Ok(decoded.unwrap_or_else(|| text.into()))
@@ -163,16 +166,16 @@ fn decode_hex(hex: &str) -> Option<Vec<u8>> {
 }
 
 /// Returns the row count in a command tag such as `UPDATE 1` or `INSERT 0 1`.
-fn changed_rows(tag: &str) -> Option<u64> {
+fn parse_row_count(tag: &str) -> Option<u64> {
     let mut words = tag.split(' ');
     words.next().filter(|verb| ["INSERT", "UPDATE", "DELETE", "MERGE"].contains(verb))?;
     words.next_back()?.parse().ok()
 }
 
 /// Returns the error, and whether it ends the connection.
-fn server_error(body: &ErrorResponseBody) -> Result<(QueryError, bool), WireError> {
-    let fields = body.fields().map(|field| Ok((field.type_(), brief(&String::from_utf8_lossy(field.value_bytes())))));
-    let fields: BTreeMap<u8, String> = fields.collect().map_err(invalid)?;
+fn parse_server_error(body: &ErrorResponseBody) -> Result<(QueryError, bool), WireError> {
+    let fields = body.fields().map(|field| Ok((field.type_(), excerpt(&String::from_utf8_lossy(field.value_bytes())))));
+    let fields: BTreeMap<u8, String> = fields.collect().map_err(invalid_message)?;
     let [code, message] = [b'C', b'M'].map(|kind| fields.get(&kind).map_or("", String::as_str));
     // `S` is translated. Old servers and other implementations of the protocol do not send `V`.
     let is_fatal = fields.get(&b'V').or(fields.get(&b'S')).is_none_or(|severity| severity != "ERROR");

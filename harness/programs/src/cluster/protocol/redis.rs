@@ -14,20 +14,20 @@ use super::resp::{Reply, read_reply};
 use super::wire::{Wire, WireError};
 use crate::cluster::outcome::{Intent, Interpreter, Outcome};
 use crate::cluster::request_config::Login;
-use crate::cluster::route::{Miss, Place};
-use crate::cluster::values::{brief, plain, undecodable};
+use crate::cluster::route::{AttemptError, RedirectTarget};
+use crate::cluster::values::{excerpt, to_plain_text, undecodable_response_error};
 
 /// Commands that reply with 0 after a successful write, because they count only new entries or return the previous bit.
-const ZERO_IS_SUCCESS: &[&str] = &["HSET", "SADD", "ZADD", "SETBIT"];
+const ZERO_REPLY_SUCCESS_COMMANDS: &[&str] = &["HSET", "SADD", "ZADD", "SETBIT"];
 
 /// The options that make `ZADD` conditional.
-const CONDITIONS: &[&str] = &["NX", "XX", "GT", "LT"];
+const ZADD_CONDITION_OPTIONS: &[&str] = &["NX", "XX", "GT", "LT"];
 
 /// Errors of a node that cannot serve the command now. A script gets them before its first write or not at all.
-const UNAVAILABLE: &[&str] = &["READONLY", "LOADING", "MASTERDOWN", "CLUSTERDOWN", "TRYAGAIN", "BUSY"];
+const UNAVAILABLE_ERROR_CODES: &[&str] = &["READONLY", "LOADING", "MASTERDOWN", "CLUSTERDOWN", "TRYAGAIN", "BUSY"];
 
 /// Errors that reject a command before it runs. Other errors may come from a proxy or a module that timed out.
-const REJECTED: &[&str] = &[
+const REJECTION_ERROR_PREFIXES: &[&str] = &[
     "NOAUTH",
     "NOPERM",
     "NOSCRIPT",
@@ -43,31 +43,34 @@ const REJECTED: &[&str] = &[
 ];
 
 /// Classifies an error reply. A script is not rolled back, so its writes before the error remain.
-fn classify_error(command: &str, error: &str) -> Miss {
+fn classify_error(command: &str, error: &str) -> AttemptError {
     let is_script = ["EVAL", "EVALSHA", "FCALL"].iter().any(|name| command.eq_ignore_ascii_case(name));
-    let is_rejected = REJECTED.iter().any(|words| error.starts_with(words));
+    let is_rejected = REJECTION_ERROR_PREFIXES.iter().any(|prefix| error.starts_with(prefix));
     match *error.splitn(4, ' ').collect::<Vec<_>>() {
-        [code @ ("MOVED" | "ASK"), _, address] | [code @ "REDIRECT", address] => {
-            Miss::Moved(brief(error), Place { is_asking: code == "ASK", ..Place::of(address) })
+        [code @ ("MOVED" | "ASK"), _, address] | [code @ "REDIRECT", address] => AttemptError::Moved(
+            excerpt(error),
+            RedirectTarget { is_ask_redirect: code == "ASK", ..RedirectTarget::parse(address) },
+        ),
+        [code, ..] if UNAVAILABLE_ERROR_CODES.contains(&code) => {
+            AttemptError::Unavailable(CallError::Refused(excerpt(error)))
         }
-        [code, ..] if UNAVAILABLE.contains(&code) => Miss::Unavailable(CallError::Refused(brief(error))),
         [code, ..] if is_rejected && (!is_script || code == "NOSCRIPT") => {
-            Miss::Final(CallError::Refused(brief(error)))
+            AttemptError::Final(CallError::Refused(excerpt(error)))
         }
-        _ => Miss::Final(CallError::Lost(brief(error))),
+        _ => AttemptError::Final(CallError::Lost(excerpt(error))),
     }
 }
 
 /// Decides the outcome of the command in `words` from its reply.
 pub(crate) fn interpret(interpreter: &Interpreter<'_>, words: &[String], reply: Reply) -> Outcome {
-    let is_in = |list: &[&str], word: &String| list.iter().any(|name| word.eq_ignore_ascii_case(name));
+    let contains_ignore_case = |list: &[&str], word: &String| list.iter().any(|name| word.eq_ignore_ascii_case(name));
     let zero_is_success = interpreter.intent == Intent::Write
-        && is_in(ZERO_IS_SUCCESS, &words[0])
-        && !words.iter().any(|word| is_in(CONDITIONS, word));
+        && contains_ignore_case(ZERO_REPLY_SUCCESS_COMMANDS, &words[0])
+        && !words.iter().any(|word| contains_ignore_case(ZADD_CONDITION_OPTIONS, word));
     match reply {
         Err(error) => interpreter.with_overrides(&error, || Err(classify_error(&words[0], &error))),
         Ok(value) if zero_is_success && value == 0 => interpreter.with_overrides("0", || Ok(None)),
-        Ok(value) => interpreter.with_overrides(&plain(&value), || interpreter.value(value)),
+        Ok(value) => interpreter.with_overrides(&to_plain_text(&value), || interpreter.interpret_value(value)),
     }
 }
 
@@ -76,24 +79,24 @@ pub(crate) struct Client {
     net: Net,
     port: u16,
     login: Login,
-    deadline: Duration,
+    request_timeout: Duration,
     connections: BTreeMap<Arc<str>, Wire<Stream>>,
 }
 
 impl Client {
-    pub(crate) fn new(net: Net, port: u16, login: Login, deadline: Duration) -> Client {
-        Client { net, port, login, deadline, connections: BTreeMap::new() }
+    pub(crate) fn new(net: Net, port: u16, login: Login, request_timeout: Duration) -> Client {
+        Client { net, port, login, request_timeout, connections: BTreeMap::new() }
     }
 
     /// Runs one command.
     pub(crate) async fn call(&mut self, node: &Arc<str>, words: &[String]) -> Result<Reply, CallError> {
-        let end = Instant::now() + self.deadline;
+        let expires_at = Instant::now() + self.request_timeout;
         let mut wire = match self.connections.remove(node) {
             Some(wire) => wire,
-            None => self.connect(node, end).await?,
+            None => self.connect(node, expires_at).await?,
         };
-        let broken = |reason: String| CallError::Lost(format!("the connection to {node} broke: {reason}"));
-        match timeout_at(end, exchange(&mut wire, words)).await {
+        let connection_error = |reason: String| CallError::Lost(format!("the connection to {node} broke: {reason}"));
+        match timeout_at(expires_at, send_command(&mut wire, words)).await {
             Ok(Ok(reply)) => {
                 // Surplus bytes would be mistaken for the next reply.
                 if !wire.has_unread_bytes() {
@@ -101,18 +104,18 @@ impl Client {
                 }
                 Ok(reply)
             }
-            Ok(Err(WireError::Closed)) => Err(broken("it was closed".into())),
-            Ok(Err(WireError::Io(error))) => Err(broken(error.to_string())),
-            Ok(Err(error)) => Err(undecodable(&error)),
-            Err(_) => Err(CallError::Lost(format!("{node} did not answer within {:?}", self.deadline))),
+            Ok(Err(WireError::Closed)) => Err(connection_error("it was closed".into())),
+            Ok(Err(WireError::Io(error))) => Err(connection_error(error.to_string())),
+            Ok(Err(error)) => Err(undecodable_response_error(&error)),
+            Err(_) => Err(CallError::Lost(format!("{node} did not answer within {:?}", self.request_timeout))),
         }
     }
 
     /// Opens a connection, authenticates and selects the database.
-    async fn connect(&self, node: &Arc<str>, end: Instant) -> Result<Wire<Stream>, CallError> {
-        let mut wire = Wire::new(self.net.connect(node, self.port, self.deadline).await?);
+    async fn connect(&self, node: &Arc<str>, expires_at: Instant) -> Result<Wire<Stream>, CallError> {
+        let mut wire = Wire::new(self.net.connect(node, self.port, self.request_timeout).await?);
         let Login { user, password, database } = &self.login;
-        let [user, password, database] = [user, password, database].map(|it| it.as_deref().unwrap_or_default());
+        let [user, password, database] = [user, password, database].map(|field| field.as_deref().unwrap_or_default());
         let auth = match (user, password) {
             ("", "") => None,
             ("", _) => Some(vec!["AUTH", password]),
@@ -120,9 +123,9 @@ impl Client {
         };
         let select = (!database.is_empty()).then(|| vec!["SELECT", database]);
         for command in auth.into_iter().chain(select) {
-            let reason = match timeout_at(end, exchange(&mut wire, &command)).await {
+            let reason = match timeout_at(expires_at, send_command(&mut wire, &command)).await {
                 Ok(Ok(Ok(_))) => continue,
-                Ok(Ok(Err(error))) => brief(&error),
+                Ok(Ok(Err(error))) => excerpt(&error),
                 Ok(Err(error)) => error.to_string(),
                 Err(_) => "timed out".into(),
             };
@@ -132,7 +135,7 @@ impl Client {
     }
 }
 
-async fn exchange(wire: &mut Wire<Stream>, words: &[impl AsRef<[u8]>]) -> Result<Reply, WireError> {
+async fn send_command(wire: &mut Wire<Stream>, words: &[impl AsRef<[u8]>]) -> Result<Reply, WireError> {
     let mut request = BytesMut::new();
     encode_request(words, &mut request);
     wire.send(&request).await?;
@@ -144,12 +147,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_error_reply_shows_whether_the_command_ran() {
-        assert!(matches!(classify_error("SADD", "WRONGTYPE no set"), Miss::Final(CallError::Refused(_))));
-        assert!(matches!(classify_error("eval", "WRONGTYPE no set"), Miss::Final(CallError::Lost(_))));
-        assert!(matches!(classify_error("SET", "ERR Connection timed out"), Miss::Final(CallError::Lost(_))));
-        assert!(matches!(classify_error("SET", "READONLY a replica"), Miss::Unavailable(_)));
+    fn classifies_error_replies_by_whether_the_command_ran() {
+        assert!(matches!(classify_error("SADD", "WRONGTYPE no set"), AttemptError::Final(CallError::Refused(_))));
+        assert!(matches!(classify_error("eval", "WRONGTYPE no set"), AttemptError::Final(CallError::Lost(_))));
+        assert!(matches!(classify_error("SET", "ERR Connection timed out"), AttemptError::Final(CallError::Lost(_))));
+        assert!(matches!(classify_error("SET", "READONLY a replica"), AttemptError::Unavailable(_)));
         let redirect = classify_error("SET", "ASK 7 n2:1");
-        assert!(matches!(redirect, Miss::Moved(_, Place { is_asking: true, port: Some(1), .. })));
+        assert!(matches!(
+            redirect,
+            AttemptError::Moved(_, RedirectTarget { is_ask_redirect: true, port: Some(1), .. })
+        ));
     }
 }

@@ -5,7 +5,7 @@
 use serde_json::Value as Json;
 
 use super::wire::{MAX_DEPTH, MAX_ELEMENTS, Transport, Wire, WireError};
-use crate::cluster::values::brief;
+use crate::cluster::values::excerpt;
 
 /// A reply as JSON, or the server's error message.
 pub(crate) type Reply = Result<Json, String>;
@@ -13,16 +13,16 @@ pub(crate) type Reply = Result<Json, String>;
 /// Reads one complete reply.
 pub(super) async fn read_reply(wire: &mut Wire<impl Transport>) -> Result<Reply, WireError> {
     // The unfinished arrays with their lengths, outermost first.
-    let mut arrays: Vec<(Vec<Json>, usize)> = Vec::new();
+    let mut open_arrays: Vec<(Vec<Json>, usize)> = Vec::new();
     let mut error = None;
     loop {
         let line = wire.take_line().await?;
-        let malformed = || WireError::malformed(format!("invalid RESP: {}", brief(&String::from_utf8_lossy(&line))));
+        let malformed = || WireError::malformed(format!("invalid RESP: {}", excerpt(&String::from_utf8_lossy(&line))));
         let (kind, rest) = line.strip_suffix(b"\r\n").and_then(<[u8]>::split_first).ok_or_else(malformed)?;
         let text = String::from_utf8_lossy(rest);
         let mut value = match (kind, text.parse::<i64>()) {
             (b'+', _) => text.into(),
-            (b'-', _) if arrays.is_empty() => return Ok(Err(text.into())),
+            (b'-', _) if open_arrays.is_empty() => return Ok(Err(text.into())),
             (b'-', _) => {
                 error.get_or_insert_with(|| format!("a part of the reply is an error: {text}"));
                 Json::Null
@@ -34,20 +34,20 @@ pub(super) async fn read_reply(wire: &mut Wire<impl Transport>) -> Result<Reply,
                 String::from_utf8_lossy(bytes.strip_suffix(b"\r\n").ok_or_else(malformed)?).into()
             }
             (b'*', Ok(0)) => Json::Array(Vec::new()),
-            (b'*', Ok(1..)) if arrays.len() == MAX_DEPTH => return Err(WireError::TooDeep),
+            (b'*', Ok(1..)) if open_arrays.len() == MAX_DEPTH => return Err(WireError::TooDeep),
             (b'*', Ok(length @ 1..)) => {
                 let length = usize::try_from(length).ok().filter(|length| *length <= MAX_ELEMENTS);
                 // A default capacity of four would multiply the memory that nested one-element arrays need.
-                arrays.push((Vec::with_capacity(1), length.ok_or(WireError::TooManyElements)?));
+                open_arrays.push((Vec::with_capacity(1), length.ok_or(WireError::TooManyElements)?));
                 continue;
             }
             _ => return Err(malformed()),
         };
         loop {
-            let Some((mut items, length)) = arrays.pop() else { return Ok(error.map_or(Ok(value), Err)) };
+            let Some((mut items, length)) = open_arrays.pop() else { return Ok(error.map_or(Ok(value), Err)) };
             items.push(value);
             if items.len() < length {
-                arrays.push((items, length));
+                open_arrays.push((items, length));
                 break;
             }
             value = Json::Array(items);

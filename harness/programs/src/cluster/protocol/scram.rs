@@ -15,7 +15,7 @@ pub(super) const CLIENT_FIRST: &str = "n,,n=,r=netsplit";
 const MAX_ITERATIONS: u32 = 100_000;
 
 /// Returns the client's final message, or `None` if the server's message is malformed or exceeds [`MAX_ITERATIONS`].
-pub(super) fn client_final(client_first: &str, server_first: &[u8], password: &str) -> Option<String> {
+pub(super) fn build_client_final(client_first: &str, server_first: &[u8], password: &str) -> Option<String> {
     let server_first = str::from_utf8(server_first).ok()?;
     let attribute = |name: &str| server_first.split(',').find_map(|part| part.strip_prefix(name));
     let salt = BASE64_STANDARD.decode(attribute("s=")?).ok()?;
@@ -52,19 +52,19 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_proof_matches_that_of_postgres_protocol() {
+    fn proof_matches_the_postgres_protocol_crate() {
         for password in ["pencil", "p\u{e4}\u{a0}ss", "\u{7}"] {
             let mut oracle = ScramSha256::new(password.as_bytes(), ChannelBinding::unsupported());
             let client_first = String::from_utf8(oracle.message().to_vec()).unwrap();
             let server_first = format!("{}xyz,s=c2FsdA==,i=16", client_first.strip_prefix("n,,n=,").unwrap());
             oracle.update(server_first.as_bytes()).unwrap();
-            let ours = client_final(&client_first, server_first.as_bytes(), password).unwrap();
-            assert_eq!(ours.as_bytes(), oracle.message());
+            let actual = build_client_final(&client_first, server_first.as_bytes(), password).unwrap();
+            assert_eq!(actual.as_bytes(), oracle.message());
         }
     }
 
     #[test]
-    fn an_excessive_iteration_count_is_refused() {
-        assert_eq!(client_final(CLIENT_FIRST, b"r=x,s=c2FsdA==,i=4000000000", "pencil"), None);
+    fn rejects_an_excessive_iteration_count() {
+        assert_eq!(build_client_final(CLIENT_FIRST, b"r=x,s=c2FsdA==,i=4000000000", "pencil"), None);
     }
 }

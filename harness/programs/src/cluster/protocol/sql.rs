@@ -16,8 +16,8 @@ use super::{mysql, postgres};
 use crate::cluster::outcome::{Effect, Intent, Interpreter, Outcome};
 pub(crate) use crate::cluster::request::Dialect;
 use crate::cluster::request_config::Login;
-use crate::cluster::route::Miss;
-use crate::cluster::values::{plain, undecodable, unreadable};
+use crate::cluster::route::AttemptError;
+use crate::cluster::values::{to_plain_text, undecodable_response_error, unreadable_response_error};
 
 /// The results of one query, which may consist of several statements.
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -57,7 +57,7 @@ pub(super) enum ErrorClass {
 /// A failed query or transaction.
 pub(crate) struct Failure {
     /// The outcome according to the protocol.
-    pub(crate) miss: Miss,
+    pub(crate) attempt_error: AttemptError,
     /// The server's error message, which the config can classify differently.
     pub(crate) message: Option<String>,
 }
@@ -67,13 +67,13 @@ pub(crate) struct Client {
     net: Net,
     port: u16,
     login: Login,
-    deadline: Duration,
+    request_timeout: Duration,
     connections: BTreeMap<Arc<str>, Wire<Stream>>,
 }
 
 impl Client {
-    pub(crate) fn new(net: Net, port: u16, login: Login, deadline: Duration) -> Client {
-        Client { net, port, login, deadline, connections: BTreeMap::new() }
+    pub(crate) fn new(net: Net, port: u16, login: Login, request_timeout: Duration) -> Client {
+        Client { net, port, login, request_timeout, connections: BTreeMap::new() }
     }
 
     /// Runs one query, or a transaction whose last query commits it. A failure is followed by a rollback or closes the
@@ -84,37 +84,39 @@ impl Client {
         dialect: Dialect,
         queries: &[String],
     ) -> Result<Vec<QueryResult>, Failure> {
-        let pooled = self.connections.remove(node);
-        let sent = Cell::new(0);
-        let fail = |error: QueryError| error.classify(queries, sent.get());
-        let running = async {
-            let mut wire = if let Some(wire) = pooled {
+        let pooled_connection = self.connections.remove(node);
+        let sent_count = Cell::new(0);
+        let to_failure = |error: QueryError| error.classify(queries, sent_count.get());
+        let run_queries = async {
+            let mut wire = if let Some(wire) = pooled_connection {
                 wire
             } else {
-                let stream = self.net.connect(node, self.port, self.deadline).await;
-                let mut wire = Wire::new(stream.map_err(|error| Failure { miss: error.into(), message: None })?);
-                log_in(dialect, &mut wire, &self.login).await.map_err(fail)?;
+                let stream = self.net.connect(node, self.port, self.request_timeout).await;
+                let mut wire =
+                    Wire::new(stream.map_err(|error| Failure { attempt_error: error.into(), message: None })?);
+                log_in(dialect, &mut wire, &self.login).await.map_err(to_failure)?;
                 wire
             };
             let mut results = Vec::new();
             for query in queries {
-                sent.set(sent.get() + 1);
+                sent_count.set(sent_count.get() + 1);
                 match run_query(dialect, &mut wire, query).await {
                     Ok(result) => results.push(result),
                     // Conflicts are frequent, and each new connection costs PostgreSQL a process.
                     Err(error @ QueryError::Server(_, ErrorClass::RolledBack)) if queries.len() > 1 => {
                         let is_usable = run_query(dialect, &mut wire, "ROLLBACK").await.is_ok();
-                        return Ok((is_usable.then_some(wire), Err(fail(error))));
+                        return Ok((is_usable.then_some(wire), Err(to_failure(error))));
                     }
-                    Err(error) => return Err(fail(error)),
+                    Err(error) => return Err(to_failure(error)),
                 }
             }
             // An open transaction would give the next request an old snapshot.
             let is_usable = results.last().is_none_or(|result| !result.in_transaction);
             Ok((is_usable.then_some(wire), Ok(results)))
         };
-        let late = |_| Err(fail(QueryError::Client(format!("{node} did not answer within {:?}", self.deadline))));
-        let (wire, results) = timeout(self.deadline, running).await.unwrap_or_else(late)?;
+        let on_timeout =
+            |_| Err(to_failure(QueryError::Client(format!("{node} did not answer within {:?}", self.request_timeout))));
+        let (wire, results) = timeout(self.request_timeout, run_queries).await.unwrap_or_else(on_timeout)?;
         self.connections.extend(wire.map(|wire| (node.clone(), wire)));
         results
     }
@@ -135,32 +137,36 @@ async fn run_query(dialect: Dialect, wire: &mut Wire<Stream>, sql: &str) -> Resu
 }
 
 impl QueryError {
-    /// Decides the outcome, given that the first `sent` of the queries were sent.
-    pub(super) fn classify(self, queries: &[String], sent: usize) -> Failure {
+    /// Decides the outcome, given that the first `sent_count` of the queries were sent.
+    pub(super) fn classify(self, queries: &[String], sent_count: usize) -> Failure {
         let reason = self.to_string();
-        let (class, message, lost) = match self {
+        let (class, message, indeterminate_error) = match self {
             QueryError::Server(message, class) => (class, Some(message), CallError::Lost(reason.clone())),
             QueryError::Client(_) | QueryError::Wire(WireError::Closed | WireError::Io(_)) => {
                 (ErrorClass::Unknown, None, CallError::Lost(reason.clone()))
             }
-            QueryError::Wire(error) => (ErrorClass::Unknown, None, undecodable(&error)),
+            QueryError::Wire(error) => (ErrorClass::Unknown, None, undecodable_response_error(&error)),
         };
-        let miss = match class {
-            _ if sent == 0 => Miss::Unavailable(CallError::NotSent(reason)),
-            _ if queries[..sent].iter().any(|sql| may_commit_before_failing(sql)) => Miss::Final(lost),
-            ErrorClass::Unknown if sent == queries.len() => Miss::Final(lost),
-            ErrorClass::Unavailable => Miss::Unavailable(CallError::Refused(reason)),
-            ErrorClass::RolledBack | ErrorClass::Unknown => Miss::Final(CallError::Refused(reason)),
+        let attempt_error = match class {
+            _ if sent_count == 0 => AttemptError::Unavailable(CallError::NotSent(reason)),
+            _ if queries[..sent_count].iter().any(|sql| may_commit_before_failing(sql)) => {
+                AttemptError::Final(indeterminate_error)
+            }
+            ErrorClass::Unknown if sent_count == queries.len() => AttemptError::Final(indeterminate_error),
+            ErrorClass::Unavailable => AttemptError::Unavailable(CallError::Refused(reason)),
+            ErrorClass::RolledBack | ErrorClass::Unknown => AttemptError::Final(CallError::Refused(reason)),
         };
-        Failure { miss, message }
+        Failure { attempt_error, message }
     }
 }
 
 /// Decides the outcome of a request that consists of one query.
 pub(crate) fn interpret(interpreter: &Interpreter<'_>, result: Result<QueryResult, Failure>) -> Outcome {
     match result {
-        Err(Failure { miss, message: Some(message) }) => interpreter.with_overrides(&message, || Err(miss)),
-        Err(Failure { miss, message: None }) => Err(miss),
+        Err(Failure { attempt_error, message: Some(message) }) => {
+            interpreter.with_overrides(&message, || Err(attempt_error))
+        }
+        Err(Failure { attempt_error, message: None }) => Err(attempt_error),
         Ok(result) if !interpreter.intent.is_read() && (result.in_transaction || result.rolled_back) => {
             Effect::Unknown.into_result("the query did not commit its transaction; end it with COMMIT")
         }
@@ -177,32 +183,36 @@ pub(crate) fn interpret_result(interpreter: &Interpreter<'_>, result: QueryResul
     };
     let mut values: Vec<Json> = result.result_sets.into_iter().map(to_value).collect();
     let counts = result.row_counts;
-    let text = values.last().map(plain).or(counts.last().map(u64::to_string)).unwrap_or_else(|| "no result".into());
+    let text =
+        values.last().map(to_plain_text).or(counts.last().map(u64::to_string)).unwrap_or_else(|| "no result".into());
     interpreter.with_overrides(&text, || match intent {
-        _ if intent.is_read() || request.has_selector() => {
-            interpreter.value(values.pop().ok_or_else(|| unreadable("the query has no result set"))?)
-        }
+        _ if intent.is_read() || request.has_selector() => interpreter
+            .interpret_value(values.pop().ok_or_else(|| unreadable_response_error("the query has no result set"))?),
         // Any of the statements could be the comparison, so all of them must agree.
         Intent::Cas => {
-            let mut outcomes = counts.into_iter().map(Json::from).chain(values).map(|it| interpreter.value(it));
-            let no_result = "no result: a compare-and-set must change a row, or select true or false";
-            let first = outcomes.next().unwrap_or_else(|| Effect::Unknown.into_result(no_result));
-            if outcomes.all(|other| effect_of(&other) == effect_of(&first)) {
-                return first;
+            let mut outcomes = counts
+                .into_iter()
+                .map(Json::from)
+                .chain(values)
+                .map(|statement_result| interpreter.interpret_value(statement_result));
+            let no_result_message = "no result: a compare-and-set must change a row, or select true or false";
+            let first_outcome = outcomes.next().unwrap_or_else(|| Effect::Unknown.into_result(no_result_message));
+            if outcomes.all(|other| outcome_effect(&other) == outcome_effect(&first_outcome)) {
+                return first_outcome;
             }
             Effect::Unknown.into_result("the statements of the compare-and-set have conflicting results")
         }
         Intent::Write if counts.iter().any(|count| *count > 0) => Ok(None),
         // A rule or a trigger can redirect a write, so that it has an effect despite a count of zero.
         Intent::Write if !counts.is_empty() => Effect::Unknown.into_result("the query changed no rows"),
-        _ => values.pop().map_or(Ok(None), |value| interpreter.value(value)),
+        _ => values.pop().map_or(Ok(None), |value| interpreter.interpret_value(value)),
     })
 }
 
-fn effect_of(outcome: &Outcome) -> Effect {
+fn outcome_effect(outcome: &Outcome) -> Effect {
     match outcome {
         Ok(_) => Effect::Applied,
-        Err(Miss::Final(CallError::Refused(_))) => Effect::NotApplied,
+        Err(AttemptError::Final(CallError::Refused(_))) => Effect::NotApplied,
         Err(_) => Effect::Unknown,
     }
 }

@@ -1,17 +1,18 @@
 //! Splits SQL text into statements, just far enough to find their first keywords.
 
 /// Returns the first keyword of each statement in upper case. Comments and quoted text are skipped.
-pub(crate) fn verbs(sql: &str) -> Vec<String> {
+pub(crate) fn leading_keywords(sql: &str) -> Vec<String> {
     let (mut verbs, mut rest, mut is_at_start) = (Vec::new(), sql, true);
-    while let Some(first) = rest.chars().next() {
+    while let Some(first_char) = rest.chars().next() {
         let word_length = rest.find(|c: char| !c.is_ascii_alphanumeric() && c != '_').unwrap_or(rest.len());
-        let quoted = |open: &str, close: &str| rest[open.len()..].split_once(close).map_or("", |(_, after)| after);
-        rest = match first {
-            '\'' | '"' | '`' => quoted(&rest[..1], &rest[..1]),
-            '-' if rest.starts_with("--") => quoted("--", "\n"),
-            '#' if is_at_start => quoted("#", "\n"),
-            '/' if rest.starts_with("/*") => quoted("/*", "*/"),
-            '$' if rest.starts_with("$$") => quoted("$$", "$$"),
+        let skip_delimited =
+            |open: &str, close: &str| rest[open.len()..].split_once(close).map_or("", |(_, after)| after);
+        rest = match first_char {
+            '\'' | '"' | '`' => skip_delimited(&rest[..1], &rest[..1]),
+            '-' if rest.starts_with("--") => skip_delimited("--", "\n"),
+            '#' if is_at_start => skip_delimited("#", "\n"),
+            '/' if rest.starts_with("/*") => skip_delimited("/*", "*/"),
+            '$' if rest.starts_with("$$") => skip_delimited("$$", "$$"),
             _ if word_length > 0 => {
                 if std::mem::take(&mut is_at_start) {
                     verbs.push(rest[..word_length].to_ascii_uppercase());
@@ -19,8 +20,8 @@ pub(crate) fn verbs(sql: &str) -> Vec<String> {
                 &rest[word_length..]
             }
             _ => {
-                is_at_start |= first == ';';
-                &rest[first.len_utf8()..]
+                is_at_start |= first_char == ';';
+                &rest[first_char.len_utf8()..]
             }
         };
     }
@@ -29,7 +30,7 @@ pub(crate) fn verbs(sql: &str) -> Vec<String> {
 
 /// Returns whether `sql` can commit and then fail. A procedure can, and so can statements that follow a `COMMIT`.
 pub(super) fn may_commit_before_failing(sql: &str) -> bool {
-    let verbs = verbs(sql);
+    let verbs = leading_keywords(sql);
     verbs.iter().any(|verb| ["CALL", "DO", "EXECUTE", "XA"].contains(&verb.as_str()))
         || verbs.iter().rev().skip(1).any(|verb| ["COMMIT", "END"].contains(&verb.as_str()))
         // A MariaDB compound statement (`BEGIN NOT ATOMIC ... END`) commits its statements one by one.
@@ -43,7 +44,7 @@ mod tests {
     #[test]
     fn comments_and_quotes_do_not_hide_or_add_statements() {
         let sql = "/* a; b */ begin; -- c; d\n update t set v = 'é;x''y'; DO $$ a; b $$; (select 1);";
-        assert_eq!(verbs(sql), ["BEGIN", "UPDATE", "DO", "SELECT"]);
+        assert_eq!(leading_keywords(sql), ["BEGIN", "UPDATE", "DO", "SELECT"]);
     }
 
     #[test]

@@ -14,7 +14,7 @@ pub(crate) const MAX_DEPTH: usize = 128;
 /// The maximum number of elements in a set or list that is read.
 pub(crate) const MAX_ELEMENTS: usize = 1_000_000;
 
-const READ_BYTES: usize = 8 << 10;
+const READ_CHUNK_BYTES: usize = 8 << 10;
 
 /// The reason why a response could not be read. The connection is unusable afterward.
 #[derive(Debug, thiserror::Error)]
@@ -47,14 +47,14 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Transport for S {}
 /// A connection that reads at most [`MAX_RESPONSE_BYTES`] for each request.
 pub(super) struct Wire<S> {
     stream: S,
-    received: BytesMut,
+    read_buffer: BytesMut,
     /// The number of bytes that the current response may still have.
     budget_bytes: usize,
 }
 
 impl<S: Transport> Wire<S> {
     pub(super) fn new(stream: S) -> Wire<S> {
-        Wire { stream, received: BytesMut::new(), budget_bytes: MAX_RESPONSE_BYTES }
+        Wire { stream, read_buffer: BytesMut::new(), budget_bytes: MAX_RESPONSE_BYTES }
     }
 
     /// Sends a request, and resets the size limit for its response.
@@ -65,7 +65,7 @@ impl<S: Transport> Wire<S> {
 
     /// Returns whether bytes were received that have not been consumed.
     pub(super) fn has_unread_bytes(&self) -> bool {
-        !self.received.is_empty()
+        !self.read_buffer.is_empty()
     }
 
     /// Returns the next `length` bytes without consuming them. A length over the limit fails without waiting for the bytes.
@@ -73,31 +73,31 @@ impl<S: Transport> Wire<S> {
         if length > self.budget_bytes {
             return Err(WireError::TooLarge);
         }
-        while self.received.len() < length {
-            self.received.reserve(READ_BYTES);
-            if self.stream.read_buf(&mut self.received).await? == 0 {
+        while self.read_buffer.len() < length {
+            self.read_buffer.reserve(READ_CHUNK_BYTES);
+            if self.stream.read_buf(&mut self.read_buffer).await? == 0 {
                 return Err(WireError::Closed);
             }
         }
-        Ok(&self.received[..length])
+        Ok(&self.read_buffer[..length])
     }
 
     /// Consumes the next `length` bytes.
     pub(super) async fn take(&mut self, length: usize) -> Result<BytesMut, WireError> {
         self.peek(length).await?;
         self.budget_bytes -= length;
-        Ok(self.received.split_to(length))
+        Ok(self.read_buffer.split_to(length))
     }
 
     /// Consumes a line, including its line feed. Each byte is searched only once.
     pub(super) async fn take_line(&mut self) -> Result<Bytes, WireError> {
-        let mut searched = 0;
+        let mut searched_bytes = 0;
         loop {
-            if let Some(offset) = self.received[searched..].iter().position(|byte| *byte == b'\n') {
-                return Ok(self.take(searched + offset + 1).await?.freeze());
+            if let Some(offset) = self.read_buffer[searched_bytes..].iter().position(|byte| *byte == b'\n') {
+                return Ok(self.take(searched_bytes + offset + 1).await?.freeze());
             }
-            searched = self.received.len();
-            self.peek(searched + 1).await?;
+            searched_bytes = self.read_buffer.len();
+            self.peek(searched_bytes + 1).await?;
         }
     }
 }

@@ -1,13 +1,13 @@
 //! The real etcd, with both kinds of its reads.
 
-use netsplit_runtime::system::story::{Failure, OLD_READS, Story};
+use netsplit_runtime::system::description::{Failure, STALE_READ_ANOMALIES, SystemDescription};
 
-use super::{ReadyMade, Server, Source};
+use super::{BuiltInServer, Citation, Server};
 
-const GUARANTEES: &str = "https://etcd.io/docs/v3.5/learning/api_guarantees/";
+const API_GUARANTEES_URL: &str = "https://etcd.io/docs/v3.5/learning/api_guarantees/";
 
 /// Is linearizable.
-pub(super) const ETCD: ReadyMade = ReadyMade {
+pub(super) const ETCD: BuiltInServer = BuiltInServer {
     name: "etcd",
     about: "three etcd members that commit writes with Raft and confirm every read with a majority",
     gives_up: "availability without a majority",
@@ -15,12 +15,12 @@ pub(super) const ETCD: ReadyMade = ReadyMade {
     instead: &[],
     scripts: &[],
     server: Server { name: "etcd", version: &["etcd", "--version"], install: "`apt-get install etcd-server`" },
-    promised: Source {
+    promised: Citation {
         says: "linearizable; a `serializable` read “may access stale data with respect to quorum”",
-        link: GUARANTEES,
+        link: API_GUARANTEES_URL,
     },
     published: None,
-    story: Story {
+    story: SystemDescription {
         mechanism: "The leader appends every write to the Raft log, and acknowledges the write when a majority has stored it. Before a \
                     read, the leader confirms its leadership with a majority.",
         failures: &[],
@@ -28,7 +28,7 @@ pub(super) const ETCD: ReadyMade = ReadyMade {
 };
 
 /// Shows old values.
-pub(super) const SERIALIZABLE: ReadyMade = ReadyMade {
+pub(super) const SERIALIZABLE: BuiltInServer = BuiltInServer {
     name: "etcd-serializable",
     about: "`etcd` with `serializable` reads, which each member serves from its local state",
     gives_up: "read freshness: a member that has not applied a write yet returns the previous value",
@@ -36,11 +36,11 @@ pub(super) const SERIALIZABLE: ReadyMade = ReadyMade {
         ("\"etcd\"", "\"etcd-serializable\""),
         (r#""{key:base64}"}', value"#, r#""{key:base64}","serializable":true}', value"#),
     ],
-    published: Some(Source { says: "a `serializable` read may be stale", link: GUARANTEES }),
-    story: Story {
+    published: Some(Citation { says: "a `serializable` read may be stale", link: API_GUARANTEES_URL }),
+    story: SystemDescription {
         mechanism: "A majority commits every write. The member that receives a read serves it from local state.",
         failures: &[Failure {
-            anomalies: OLD_READS,
+            anomalies: STALE_READ_ANOMALIES,
             steps: &[
                 "A majority stores a write, and the write is acknowledged.",
                 "A client reads the same key from a member that has not applied the write yet.",

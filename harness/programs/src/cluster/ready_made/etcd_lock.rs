@@ -1,26 +1,26 @@
 //! The lock of the real etcd, as it is used, and as it has to be.
 
-use netsplit_runtime::system::story::{Failure, Story};
+use netsplit_runtime::system::description::{Failure, SystemDescription};
 
 use super::etcd::ETCD;
-use super::{ReadyMade, Source};
+use super::{BuiltInServer, Citation};
 
 /// Believes that it holds the lock.
-pub(super) const TRUSTING: ReadyMade = ReadyMade {
+pub(super) const UNFENCED: BuiltInServer = BuiltInServer {
     name: "etcd-lock",
     about: "three etcd members; each client takes etcd's lock, reads a counter, writes the incremented value and releases the lock",
     gives_up: "mutual exclusion: the lock can expire while a client believes that it still holds the lock",
     text: include_str!("etcd-lock.toml"),
     scripts: &[("etcd_lock.py", include_str!("etcd_lock.py"))],
-    promised: Source {
+    promised: Citation {
         says: "“The lock is held until Unlock is called”, or until its lease expires",
         link: "https://etcd.io/docs/v3.5/dev-guide/api_concurrency_reference_v3/",
     },
-    published: Some(Source {
+    published: Some(Citation {
         says: "two clients hold the same lock at once, and updates are lost",
         link: "https://jepsen.io/analyses/etcd-3.4.3",
     }),
-    story: Story {
+    story: SystemDescription {
         mechanism: "The lock is a key with a lease. The first client to request the lock holds it until the key is deleted or the lease expires.",
         failures: &[Failure {
             anomalies: &["below-lower-bound", "inexact-final-read", "went-back"],
@@ -38,15 +38,15 @@ pub(super) const TRUSTING: ReadyMade = ReadyMade {
 };
 
 /// Writes only while it holds the lock.
-pub(super) const FENCED: ReadyMade = ReadyMade {
+pub(super) const FENCED: BuiltInServer = BuiltInServer {
     name: "etcd-lock-fenced",
     about: "`etcd-lock` with writes that only succeed while the client holds the lock",
     gives_up: "availability without a majority",
     instead: &[("\"etcd-lock\"", "\"etcd-lock-fenced\""), ("etcd_lock.py trusting", "etcd_lock.py fenced")],
     published: None,
-    story: Story {
+    story: SystemDescription {
         mechanism: "The lock is a key with a lease. Each write is a transaction that checks that the key still exists.",
         failures: &[],
     },
-    ..TRUSTING
+    ..UNFENCED
 };

@@ -1,11 +1,11 @@
 //! The real `MariaDB` as a Galera cluster, in which every node takes writes.
 
-use netsplit_runtime::system::story::{Failure, OLD_READS, Story};
+use netsplit_runtime::system::description::{Failure, STALE_READ_ANOMALIES, SystemDescription};
 
-use super::{ReadyMade, Server, Source};
+use super::{BuiltInServer, Citation, Server};
 
 /// Shows old values.
-pub(super) const DEFAULT: ReadyMade = ReadyMade {
+pub(super) const DEFAULT: BuiltInServer = BuiltInServer {
     name: "galera",
     about: "three MariaDB Galera nodes that agree on the commit order and serve reads from local state",
     gives_up: "read freshness: a node that has not applied a write yet returns the previous value",
@@ -17,19 +17,19 @@ pub(super) const DEFAULT: ReadyMade = ReadyMade {
         version: &["mariadbd", "--version"],
         install: "`apt-get install mariadb-server galera-4 rsync`",
     },
-    promised: Source {
+    promised: Citation {
         says: "“transactions are committed on all nodes (or fail on all) before the client receives a success confirmation” (as Jepsen quotes it)",
         link: "https://jepsen.io/analyses/mariadb-galera-cluster-12.1.2",
     },
-    published: Some(Source {
+    published: Some(Citation {
         says: "stale reads, even without faults",
         link: "https://jepsen.io/blog/2026-03-16-mariadb-galera-cluster-12.1.2",
     }),
-    story: Story {
+    story: SystemDescription {
         mechanism: "A commit is acknowledged when all nodes have received it and agree on its order. Each node applies the commit \
                     later, and serves reads from the commits that it has applied.",
         failures: &[Failure {
-            anomalies: OLD_READS,
+            anomalies: STALE_READ_ANOMALIES,
             steps: &[
                 "All nodes receive a commit, and the commit is acknowledged.",
                 "A client reads the same row from a node that has not applied the commit yet.",
@@ -43,12 +43,15 @@ pub(super) const DEFAULT: ReadyMade = ReadyMade {
 };
 
 /// Applies all that it knows of before it answers.
-pub(super) const SYNC_WAIT: ReadyMade = ReadyMade {
+pub(super) const SYNC_WAIT: BuiltInServer = BuiltInServer {
     name: "galera-sync-wait",
     about: "`galera` with `wsrep_sync_wait = 1`",
     gives_up: "availability without a majority",
     instead: &[("\"galera\"", "\"galera-sync-wait\""), ("wsrep_sync_wait=0", "wsrep_sync_wait=1")],
     published: None,
-    story: Story { mechanism: "Before a node serves a read, it applies all earlier commits.", failures: &[] },
+    story: SystemDescription {
+        mechanism: "Before a node serves a read, it applies all earlier commits.",
+        failures: &[],
+    },
     ..DEFAULT
 };

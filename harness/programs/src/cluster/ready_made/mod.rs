@@ -11,25 +11,27 @@ mod redis;
 mod redis_cluster;
 mod zookeeper;
 
-pub use netsplit_core::cluster::ready_made::{ReadyMade, Server, Source};
+#[doc(hidden)]
+pub use crate::compat::in_cluster_ready_made::*;
+pub use netsplit_core::cluster::ready_made::{BuiltInServer, Citation, Server};
 
 /// All of them.
-pub const READY_MADE: &[ReadyMade] = &[
+pub const BUILT_IN_CLUSTERS: &[BuiltInServer] = &[
     redis::SENTINEL,
-    redis::ALWAYS,
-    redis::EVERYSEC,
+    redis::FSYNC_ALWAYS,
+    redis::FSYNC_EVERYSEC,
     redis_cluster::CLUSTER,
     etcd::ETCD,
     etcd::SERIALIZABLE,
-    etcd_lock::TRUSTING,
+    etcd_lock::UNFENCED,
     etcd_lock::FENCED,
-    zookeeper::PLAIN,
-    zookeeper::SYNC,
-    zookeeper::AFTER_WRITE,
+    zookeeper::PLAIN_READS,
+    zookeeper::READ_AFTER_SYNC,
+    zookeeper::READ_AFTER_WRITE,
     nats::DEFAULT,
-    nats::ALWAYS,
+    nats::SYNC_ALWAYS,
     rabbitmq::QUORUM,
-    mongodb::ONE,
+    mongodb::WRITE_CONCERN_ONE,
     mongodb::MAJORITY,
     mongodb::LOCAL_READS,
     mongodb::MAJORITY_READS,
@@ -44,9 +46,9 @@ pub const READY_MADE: &[ReadyMade] = &[
 ];
 
 /// Those that capsules of released versions name, and that are started otherwise now.
-pub(super) const RELEASED: &[ReadyMade] = &[
-    ReadyMade { text: include_str!("postgres-0.2.0.toml"), ..postgres::SERIALIZABLE },
-    ReadyMade { text: include_str!("postgres-0.2.0.toml"), ..postgres::READ_COMMITTED },
+pub(super) const LEGACY_CLUSTERS: &[BuiltInServer] = &[
+    BuiltInServer { text: include_str!("postgres-0.2.0.toml"), ..postgres::SERIALIZABLE },
+    BuiltInServer { text: include_str!("postgres-0.2.0.toml"), ..postgres::READ_COMMITTED },
 ];
 
 #[cfg(test)]
@@ -55,20 +57,20 @@ mod tests {
     use crate::cluster::{ClusterView, ProgramCluster};
 
     #[test]
-    fn each_is_well_formed_and_has_the_name_of_its_file() {
-        for ready_made in READY_MADE {
-            let cluster = ready_made.cluster();
-            assert_eq!(ClusterView(&cluster).shown_name(), ready_made.name);
-            assert_eq!(cluster.system().gives_up, ready_made.gives_up);
+    fn built_in_configs_are_valid_and_match_their_declared_names() {
+        for built_in in BUILT_IN_CLUSTERS {
+            let cluster = built_in.cluster();
+            assert_eq!(ClusterView(&cluster).display_name(), built_in.name);
+            assert_eq!(cluster.system().gives_up, built_in.gives_up);
             assert!(ClusterView(&cluster).check_allowed().is_ok(), "a built-in server needs no --run-programs");
-            assert!(ready_made.instead.iter().all(|(part, _)| ready_made.text.contains(part)));
+            assert!(built_in.instead.iter().all(|(part, _)| built_in.text.contains(part)));
         }
     }
 
     #[test]
-    fn capsules_of_released_versions_run_without_a_word_and_changed_ones_do_not() {
+    fn legacy_configs_are_allowed_to_run_unless_modified() {
         let sentinel = ProgramCluster { timeouts: None, discover: None, leader: None, ..redis::SENTINEL.cluster() };
-        for cluster in RELEASED.iter().map(ReadyMade::cluster).chain([sentinel]) {
+        for cluster in LEGACY_CLUSTERS.iter().map(BuiltInServer::cluster).chain([sentinel]) {
             assert!(ClusterView(&cluster).check_allowed().is_ok(), "{:?}", cluster.name);
             assert!(
                 ClusterView(&ProgramCluster { leader: cluster.ready.clone(), port: 1, ..cluster })
@@ -79,15 +81,18 @@ mod tests {
     }
 
     #[test]
-    fn a_plan_has_the_source_of_each_script_as_it_was_written() {
-        for ready_made in READY_MADE {
-            let cluster = ready_made.cluster();
-            let words: Vec<String> =
-                cluster.all_commands().flat_map(|words| words.iter()).map(|word| word.fill(str::to_owned)).collect();
-            for (name, source) in ready_made.scripts {
-                assert!(words.iter().any(|word| word == source), "{name} of {}", ready_made.name);
+    fn plan_embeds_the_source_of_each_script_verbatim() {
+        for built_in in BUILT_IN_CLUSTERS {
+            let cluster = built_in.cluster();
+            let command_words: Vec<String> = cluster
+                .all_commands()
+                .flat_map(|command_words| command_words.iter())
+                .map(|word| word.fill(str::to_owned))
+                .collect();
+            for (name, source) in built_in.scripts {
+                assert!(command_words.iter().any(|word| word == source), "{name} of {}", built_in.name);
                 assert!(
-                    !words.iter().any(|word| word == name),
+                    !command_words.iter().any(|word| word == name),
                     "the plan refers to the file {name} instead of embedding it"
                 );
             }
@@ -95,10 +100,15 @@ mod tests {
     }
 
     #[test]
-    fn only_a_cluster_with_sentinels_is_explained_by_them() {
-        for ready_made in READY_MADE {
-            let mentions = |text: &str| text.to_lowercase().contains("sentinel");
-            assert_eq!(mentions(&format!("{:?}", ready_made.story)), mentions(ready_made.text), "{}", ready_made.name);
+    fn description_mentions_sentinel_only_if_the_config_does() {
+        for built_in in BUILT_IN_CLUSTERS {
+            let mentions_sentinel = |text: &str| text.to_lowercase().contains("sentinel");
+            assert_eq!(
+                mentions_sentinel(&format!("{:?}", built_in.story)),
+                mentions_sentinel(built_in.text),
+                "{}",
+                built_in.name
+            );
         }
     }
 
@@ -107,15 +117,15 @@ mod tests {
         for version in [&["no-such-server"][..], &["sh", "/no/such.jar"]] {
             let server = Server { name: "None", version, install: "`apt-get install none`" };
             let text = "command = 'sh'\nregisters = { read.get = '/', write.put = '/' }";
-            let hint = ReadyMade { text, server, ..etcd::ETCD }.install_hint().expect("the server is missing");
+            let hint = BuiltInServer { text, server, ..etcd::ETCD }.install_hint().expect("the server is missing");
             assert!(hint.ends_with("is not installed; install it with `apt-get install none`"), "{hint}");
         }
     }
 
     #[test]
-    fn what_breaks_is_beside_what_holds() {
-        for failure in READY_MADE.iter().flat_map(|one| one.story.failures) {
-            assert!(failure.variant.is_none_or(|name| READY_MADE.iter().any(|one| one.name == name)));
+    fn every_suggested_variant_is_a_built_in_cluster() {
+        for failure in BUILT_IN_CLUSTERS.iter().flat_map(|built_in| built_in.story.failures) {
+            assert!(failure.variant.is_none_or(|name| BUILT_IN_CLUSTERS.iter().any(|built_in| built_in.name == name)));
         }
     }
 }

@@ -1,11 +1,11 @@
 //! The real `MongoDB` as a replica set, with two of its write concerns and three of its read concerns.
 
-use netsplit_runtime::system::story::{Failure, LOST_WRITES, OLD_READS, Story};
+use netsplit_runtime::system::description::{Failure, LOST_WRITE_ANOMALIES, STALE_READ_ANOMALIES, SystemDescription};
 
-use super::{ReadyMade, Server, Source};
+use super::{BuiltInServer, Citation, Server};
 
 /// Acknowledges what only the primary has.
-pub(super) const ONE: ReadyMade = ReadyMade {
+pub(super) const WRITE_CONCERN_ONE: BuiltInServer = BuiltInServer {
     name: "mongodb",
     about: "a three-member MongoDB replica set in which the primary alone acknowledges writes (`w: 1`)",
     gives_up: "acknowledged writes that have not reached the next primary",
@@ -17,18 +17,18 @@ pub(super) const ONE: ReadyMade = ReadyMade {
         version: &["mongod", "--version"],
         install: "`micromamba install -c conda-forge mongodb`",
     },
-    promised: Source {
+    promised: Citation {
         says: "with `w: 1` “Data can be rolled back if the primary steps down”",
         link: "https://www.mongodb.com/docs/manual/reference/write-concern/",
     },
-    published: Some(Source {
+    published: Some(Citation {
         says: "a partitioned primary rolls back the writes that no other member received",
         link: "https://www.mongodb.com/docs/manual/core/replica-set-rollbacks/",
     }),
-    story: Story {
+    story: SystemDescription {
         mechanism: "The members elect a primary, which acknowledges each write immediately. The secondaries copy its log asynchronously.",
         failures: &[Failure {
-            anomalies: LOST_WRITES,
+            anomalies: LOST_WRITE_ANOMALIES,
             steps: &[
                 "[if partition] The primary is partitioned from the secondaries, and keeps acknowledging writes until \
                  it detects the partition.",
@@ -43,41 +43,46 @@ pub(super) const ONE: ReadyMade = ReadyMade {
 };
 
 /// Acknowledges what a majority has.
-pub(super) const MAJORITY: ReadyMade = ReadyMade {
+pub(super) const MAJORITY: BuiltInServer = BuiltInServer {
     name: "mongodb-majority",
     about: "`mongodb` with write concern `majority` and read concern `majority`",
     gives_up: "availability without a majority",
     instead: &[("\"mongodb\"", "\"mongodb-majority\""), ("mongodb.py 1 local", "mongodb.py majority majority")],
     published: None,
-    story: Story {
+    story: SystemDescription {
         mechanism: "A write is acknowledged when a majority of the members has journaled it. Every later primary has the write.",
         failures: &[],
     },
-    ..ONE
+    ..WRITE_CONCERN_ONE
 };
 
 /// The parts of the file that make it one of linearizable registers.
-const STRICT: (&str, &str) = ("promises = \"eventual\"", "");
-const REGISTERS: (&str, &str) = ("[\"set\"]", "[\"registers\"]");
+const REQUIRE_LINEARIZABILITY: (&str, &str) = ("promises = \"eventual\"", "");
+const USE_REGISTER_WORKLOAD: (&str, &str) = ("[\"set\"]", "[\"registers\"]");
 
 /// Shows what the member has that is asked.
-pub(super) const LOCAL_READS: ReadyMade = ReadyMade {
+pub(super) const LOCAL_READS: BuiltInServer = BuiltInServer {
     name: "mongodb-local-reads",
     about: "registers in `mongodb-majority`, read from any member with read concern `local`",
     gives_up: "read freshness: a member that has not applied a write yet returns the previous value",
-    instead: &[("\"mongodb\"", "\"mongodb-local-reads\""), ("1 local", "majority local"), STRICT, REGISTERS],
-    promised: Source {
+    instead: &[
+        ("\"mongodb\"", "\"mongodb-local-reads\""),
+        ("1 local", "majority local"),
+        REQUIRE_LINEARIZABILITY,
+        USE_REGISTER_WORKLOAD,
+    ],
+    promised: Citation {
         says: "reads at secondaries “may return stale data”",
         link: "https://www.mongodb.com/docs/manual/core/read-preference/",
     },
-    published: Some(Source {
+    published: Some(Citation {
         says: "stale reads in 2.6.7, even with `w: majority`",
         link: "https://aphyr.com/posts/322-jepsen-mongodb-stale-reads",
     }),
-    story: Story {
+    story: SystemDescription {
         mechanism: "A write is acknowledged when a majority of the members has it. The member that receives a read serves it from local state.",
         failures: &[Failure {
-            anomalies: OLD_READS,
+            anomalies: STALE_READ_ANOMALIES,
             steps: &[
                 "A write is acknowledged, or a read from one member returns it.",
                 "A client reads the same document from a member that has not applied the write yet.",
@@ -88,24 +93,34 @@ pub(super) const LOCAL_READS: ReadyMade = ReadyMade {
             cost: "Every read needs a round trip to a majority.",
         }],
     },
-    ..ONE
+    ..WRITE_CONCERN_ONE
 };
 
 /// Shows what the member knows that a majority has.
-pub(super) const MAJORITY_READS: ReadyMade = ReadyMade {
+pub(super) const MAJORITY_READS: BuiltInServer = BuiltInServer {
     name: "mongodb-majority-reads",
     about: "`mongodb-local-reads` with read concern `majority`: a value that was read is never rolled back, but it can be stale",
-    instead: &[("\"mongodb\"", "\"mongodb-majority-reads\""), ("1 local", "majority majority"), STRICT, REGISTERS],
+    instead: &[
+        ("\"mongodb\"", "\"mongodb-majority-reads\""),
+        ("1 local", "majority majority"),
+        REQUIRE_LINEARIZABILITY,
+        USE_REGISTER_WORKLOAD,
+    ],
     published: None,
     ..LOCAL_READS
 };
 
 /// Asks a majority for every read.
-pub(super) const LINEARIZABLE: ReadyMade = ReadyMade {
+pub(super) const LINEARIZABLE: BuiltInServer = BuiltInServer {
     name: "mongodb-linearizable",
     about: "`mongodb-local-reads` with read concern `linearizable`, served by the primary",
-    instead: &[("\"mongodb\"", "\"mongodb-linearizable\""), ("1 local", "majority linearizable"), STRICT, REGISTERS],
-    story: Story {
+    instead: &[
+        ("\"mongodb\"", "\"mongodb-linearizable\""),
+        ("1 local", "majority linearizable"),
+        REQUIRE_LINEARIZABILITY,
+        USE_REGISTER_WORKLOAD,
+    ],
+    story: SystemDescription {
         mechanism: "The primary serves all writes and reads, and confirms each of them with a majority.",
         failures: &[],
     },

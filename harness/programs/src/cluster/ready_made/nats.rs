@@ -1,11 +1,11 @@
 //! The real NATS with `JetStream`, its log of messages.
 
-use netsplit_runtime::system::story::{Failure, LOST_WRITES, Story};
+use netsplit_runtime::system::description::{Failure, LOST_WRITE_ANOMALIES, SystemDescription};
 
-use super::{ReadyMade, Server, Source};
+use super::{BuiltInServer, Citation, Server};
 
 /// Syncs its files every two minutes.
-pub(super) const DEFAULT: ReadyMade = ReadyMade {
+pub(super) const DEFAULT: BuiltInServer = BuiltInServer {
     name: "nats",
     about: "three NATS servers with a replicated JetStream stream, which is synced to disk every two minutes by default",
     gives_up: "up to two minutes of acknowledged messages after a power loss",
@@ -17,19 +17,19 @@ pub(super) const DEFAULT: ReadyMade = ReadyMade {
         version: &["nats-server", "--version"],
         install: "`apt-get install nats-server` (Debian unstable has 2.15 and Debian 13 has 2.10; the version in Debian 12 lacks `sync_interval`)",
     },
-    promised: Source {
+    promised: Citation {
         says: "an acknowledged message “has also been successfully persisted” (as quoted in 2025)",
         link: "https://github.com/nats-io/nats-server/issues/7564",
     },
-    published: Some(Source {
+    published: Some(Citation {
         says: "a power loss loses acknowledged messages, because files are only synced every two minutes",
         link: "https://jepsen.io/analyses/nats-2.12.1",
     }),
-    story: Story {
+    story: SystemDescription {
         mechanism: "A message is acknowledged when a majority of the servers has written it (Raft). The message can still be in the \
                     page cache, because files are only synced every two minutes.",
         failures: &[Failure {
-            anomalies: LOST_WRITES,
+            anomalies: LOST_WRITE_ANOMALIES,
             steps: &[
                 "A majority writes a message without an fsync, and the message is acknowledged.",
                 "[if power-loss] Enough of these servers lose power that the servers without the message can elect a \
@@ -44,13 +44,13 @@ pub(super) const DEFAULT: ReadyMade = ReadyMade {
 };
 
 /// Syncs before it answers.
-pub(super) const ALWAYS: ReadyMade = ReadyMade {
+pub(super) const SYNC_ALWAYS: BuiltInServer = BuiltInServer {
     name: "nats-always",
     about: "`nats` with `sync_interval: always`, which requires version 2.10 or later",
     gives_up: "availability without a majority",
     instead: &[("\"nats\"", "\"nats-always\""), ("store_dir: data", "store_dir: data, sync_interval: always")],
     published: None,
-    story: Story {
+    story: SystemDescription {
         mechanism: "A message is acknowledged when a majority of the servers has synced it to disk (Raft).",
         failures: &[],
     },

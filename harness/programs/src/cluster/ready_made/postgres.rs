@@ -1,13 +1,13 @@
 //! The real PostgreSQL: at two of its levels of isolation, and with standbys that clients read from.
 
-use netsplit_runtime::system::story::{CYCLE, Failure, OLD_READS, Story};
+use netsplit_runtime::system::description::{CYCLE, Failure, STALE_READ_ANOMALIES, SystemDescription};
 
-use super::{ReadyMade, Server, Source};
+use super::{BuiltInServer, Citation, Server};
 
-const ISOLATION: &str = "https://www.postgresql.org/docs/15/transaction-iso.html";
+const ISOLATION_DOCS_URL: &str = "https://www.postgresql.org/docs/15/transaction-iso.html";
 
 /// Keeps its transactions apart.
-pub(super) const SERIALIZABLE: ReadyMade = ReadyMade {
+pub(super) const SERIALIZABLE: BuiltInServer = BuiltInServer {
     name: "postgres",
     about: "one PostgreSQL server with serializable transactions",
     gives_up: "transactions that cannot be serialized: they abort, and clients must retry them",
@@ -19,15 +19,15 @@ pub(super) const SERIALIZABLE: ReadyMade = ReadyMade {
         version: &["postgres", "--version"],
         install: "`apt-get install postgresql`, or `micromamba install -c conda-forge postgresql=VERSION`",
     },
-    promised: Source {
+    promised: Citation {
         says: "`serializable` “emulates serial transaction execution for all committed transactions”",
-        link: ISOLATION,
+        link: ISOLATION_DOCS_URL,
     },
-    published: Some(Source {
+    published: Some(Citation {
         says: "G2-item at `serializable` in 12.3",
         link: "https://jepsen.io/analyses/postgresql-12.3",
     }),
-    story: Story {
+    story: SystemDescription {
         mechanism: "Every transaction reads from a snapshot. If concurrent transactions cannot be serialized, one of them aborts \
                     (serializable snapshot isolation). A commit is acknowledged after it is synced to disk.",
         failures: &[],
@@ -35,20 +35,20 @@ pub(super) const SERIALIZABLE: ReadyMade = ReadyMade {
 };
 
 /// Shows halves of others' transactions.
-pub(super) const READ_COMMITTED: ReadyMade = ReadyMade {
+pub(super) const READ_COMMITTED: BuiltInServer = BuiltInServer {
     name: "postgres-read-committed",
     about: "`postgres` with its default isolation level, read committed",
     gives_up: "isolation: other transactions can commit between the statements of a transaction",
     instead: &[("\"postgres\"", "\"postgres-read-committed\""), ("'serializable'", "'read committed'")],
-    promised: Source {
+    promised: Citation {
         says: "at `read committed` “two successive SELECT commands can see different data”",
-        link: ISOLATION,
+        link: ISOLATION_DOCS_URL,
     },
-    published: Some(Source {
+    published: Some(Citation {
         says: "at `read committed`, the default, a transaction can see only a part of another transaction",
-        link: ISOLATION,
+        link: ISOLATION_DOCS_URL,
     }),
-    story: Story {
+    story: SystemDescription {
         mechanism: "Every statement sees the transactions that committed before the statement began. The next statement can see more commits.",
         failures: &[Failure {
             anomalies: &["internal", "fractured-read", "lost-update", "incompatible-order", CYCLE],
@@ -65,20 +65,26 @@ pub(super) const READ_COMMITTED: ReadyMade = ReadyMade {
     ..SERIALIZABLE
 };
 
-const STANDBYS: &str = "https://www.postgresql.org/docs/15/hot-standby.html";
+const HOT_STANDBY_DOCS_URL: &str = "https://www.postgresql.org/docs/15/hot-standby.html";
 
 /// Shows old values at its standbys.
-pub(super) const STANDBY: ReadyMade = ReadyMade {
+pub(super) const STANDBY: BuiltInServer = BuiltInServer {
     name: "postgres-standby",
     about: "a PostgreSQL primary with two asynchronous standbys that serve reads",
     gives_up: "read freshness: a standby that has not applied a write yet returns the previous value",
     text: include_str!("postgres-standby.toml"),
-    promised: Source { says: "“data on the standby is eventually consistent with the primary”", link: STANDBYS },
-    published: Some(Source { says: "a commit becomes visible on a standby after a delay", link: STANDBYS }),
-    story: Story {
+    promised: Citation {
+        says: "“data on the standby is eventually consistent with the primary”",
+        link: HOT_STANDBY_DOCS_URL,
+    },
+    published: Some(Citation {
+        says: "a commit becomes visible on a standby after a delay",
+        link: HOT_STANDBY_DOCS_URL,
+    }),
+    story: SystemDescription {
         mechanism: "The primary commits locally, and then sends its log to the standbys. A standby serves reads from the log that it has replayed.",
         failures: &[Failure {
-            anomalies: OLD_READS,
+            anomalies: STALE_READ_ANOMALIES,
             steps: &[
                 "The primary commits a write and acknowledges it.",
                 "A client reads the same row from a standby that has not received the write yet.",
@@ -93,7 +99,7 @@ pub(super) const STANDBY: ReadyMade = ReadyMade {
 };
 
 /// Shows all that is acknowledged, everywhere, and what is not yet at some nodes only.
-pub(super) const SYNCHRONOUS: ReadyMade = ReadyMade {
+pub(super) const SYNCHRONOUS: BuiltInServer = BuiltInServer {
     name: "postgres-synchronous",
     about: "`postgres-standby` with commits that wait until both standbys have applied them (`remote_apply`)",
     gives_up: "write availability while a standby is down, and consistent reads of commits that are not acknowledged yet",
@@ -102,10 +108,10 @@ pub(super) const SYNCHRONOUS: ReadyMade = ReadyMade {
         ("hba_file", "synchronous_commit = remote_apply\nsynchronous_standby_names = 'ANY 2 (*)'\nhba_file"),
     ],
     published: None,
-    story: Story {
+    story: SystemDescription {
         mechanism: "The primary acknowledges a commit and makes it visible when both standbys have applied it. On a standby, the commit is visible as soon as that standby applies it.",
         failures: &[Failure {
-            anomalies: OLD_READS,
+            anomalies: STALE_READ_ANOMALIES,
             steps: &[
                 "One standby applies a commit and returns the new value to a client.",
                 "The other standby has not applied the commit yet, so the commit is not acknowledged.",
@@ -120,12 +126,12 @@ pub(super) const SYNCHRONOUS: ReadyMade = ReadyMade {
 };
 
 /// Answers at its primary alone.
-pub(super) const PRIMARY: ReadyMade = ReadyMade {
+pub(super) const PRIMARY: BuiltInServer = BuiltInServer {
     name: "postgres-primary",
     about: "only the primary of `postgres-standby`, which serves all reads and writes",
     gives_up: "availability while the server is down or partitioned",
     instead: &[("name = \"postgres-standby\"", "name = \"postgres-primary\"\nnodes = 1")],
     published: None,
-    story: Story { mechanism: "One server commits every write and serves every read.", failures: &[] },
+    story: SystemDescription { mechanism: "One server commits every write and serves every read.", failures: &[] },
     ..STANDBY
 };

@@ -1,11 +1,11 @@
 //! The real `RabbitMQ` with quorum queues.
 
-use netsplit_runtime::system::story::Story;
+use netsplit_runtime::system::description::SystemDescription;
 
-use super::{ReadyMade, Server, Source};
+use super::{BuiltInServer, Citation, Server};
 
 /// Confirms what a majority has.
-pub(super) const QUORUM: ReadyMade = ReadyMade {
+pub(super) const QUORUM: BuiltInServer = BuiltInServer {
     name: "rabbitmq",
     about: "three RabbitMQ nodes with quorum queues and publisher confirms",
     gives_up: "availability without a majority",
@@ -17,15 +17,15 @@ pub(super) const QUORUM: ReadyMade = ReadyMade {
         version: &["rabbitmqctl", "version"],
         install: "`micromamba install -c conda-forge rabbitmq-server`",
     },
-    promised: Source {
+    promised: Citation {
         says: "a confirmed message “should not be lost as long as at least a majority” of its nodes is not permanently lost",
         link: "https://www.rabbitmq.com/docs/quorum-queues",
     },
-    published: Some(Source {
+    published: Some(Citation {
         says: "mirrored queues, which quorum queues have replaced, lost confirmed messages in partitions",
         link: "https://aphyr.com/posts/315-jepsen-rabbitmq",
     }),
-    story: Story {
+    story: SystemDescription {
         mechanism: "Each queue is a Raft log. A message is confirmed when a majority of the nodes has synced it to disk.",
         failures: &[],
     },

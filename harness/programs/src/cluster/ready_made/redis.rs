@@ -1,15 +1,15 @@
 //! The real Redis, alone and with Sentinel.
 
-use netsplit_runtime::system::story::{Failure, LOST_WRITES, Story};
+use netsplit_runtime::system::description::{Failure, LOST_WRITE_ANOMALIES, SystemDescription};
 
-use super::{ReadyMade, Server, Source};
+use super::{BuiltInServer, Citation, Server};
 
 /// The program.
 pub(crate) const REDIS: Server =
     Server { name: "Redis", version: &["redis-server", "--version"], install: "`apt-get install redis-server`" };
 
 /// Loses acknowledged writes at a failover.
-pub(super) const SENTINEL: ReadyMade = ReadyMade {
+pub(super) const SENTINEL: BuiltInServer = BuiltInServer {
     name: "redis-sentinel",
     about: "three Redis servers and three Sentinels, which promote a replica when the master is unreachable",
     gives_up: "acknowledged writes that have not reached the new master",
@@ -17,19 +17,19 @@ pub(super) const SENTINEL: ReadyMade = ReadyMade {
     instead: &[],
     scripts: &[],
     server: REDIS,
-    promised: Source {
+    promised: Citation {
         says: "“does not guarantee that acknowledged writes are retained during failures”",
         link: "https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/",
     },
-    published: Some(Source {
+    published: Some(Citation {
         says: "a partitioned master keeps acknowledging writes, and discards them later",
         link: "https://aphyr.com/posts/283-jepsen-redis",
     }),
-    story: Story {
+    story: SystemDescription {
         mechanism: "The master acknowledges each write immediately and replicates it asynchronously. When a majority of the \
                     Sentinels cannot reach the master, they promote a replica.",
         failures: &[Failure {
-            anomalies: LOST_WRITES,
+            anomalies: LOST_WRITE_ANOMALIES,
             steps: &[
                 "The Sentinels cannot reach the master (`+sdown`, then `+odown` when enough Sentinels agree). The master keeps acknowledging writes.",
                 "The Sentinels elect a leader, which promotes a replica (`+selected-slave`, `+switch-master`). There are now two masters.",
@@ -43,10 +43,10 @@ pub(super) const SENTINEL: ReadyMade = ReadyMade {
     },
 };
 
-const PERSISTENCE: &str = "https://redis.io/docs/latest/operate/oss_and_stack/management/persistence/";
+const PERSISTENCE_DOCS_URL: &str = "https://redis.io/docs/latest/operate/oss_and_stack/management/persistence/";
 
 /// Keeps what it acknowledged.
-pub(super) const ALWAYS: ReadyMade = ReadyMade {
+pub(super) const FSYNC_ALWAYS: BuiltInServer = BuiltInServer {
     name: "redis-server",
     about: "one Redis server that syncs every write to disk before it responds",
     gives_up: "availability while the server is down",
@@ -54,28 +54,28 @@ pub(super) const ALWAYS: ReadyMade = ReadyMade {
     instead: &[],
     scripts: &[],
     server: REDIS,
-    promised: Source {
+    promised: Citation {
         says: "with `everysec` “you may lose 1 second of data if there is a disaster”",
-        link: PERSISTENCE,
+        link: PERSISTENCE_DOCS_URL,
     },
     published: None,
-    story: Story {
+    story: SystemDescription {
         mechanism: "Every write goes to the append-only file, and is acknowledged after the file is synced (`appendfsync always`).",
         failures: &[],
     },
 };
 
 /// Loses what it acknowledged within the last second.
-pub(super) const EVERYSEC: ReadyMade = ReadyMade {
+pub(super) const FSYNC_EVERYSEC: BuiltInServer = BuiltInServer {
     name: "redis-server-everysec",
     about: "`redis-server` with `appendfsync everysec`, which is the default",
     gives_up: "one or two seconds of acknowledged writes after a power loss",
     instead: &[("\"redis-server\"", "\"redis-server-everysec\""), ("fsync always", "fsync everysec")],
-    published: Some(Source { says: "a power loss loses about one second of writes", link: PERSISTENCE }),
-    story: Story {
+    published: Some(Citation { says: "a power loss loses about one second of writes", link: PERSISTENCE_DOCS_URL }),
+    story: SystemDescription {
         mechanism: "Every write is acknowledged immediately, and the append-only file is synced once per second (`appendfsync everysec`).",
         failures: &[Failure {
-            anomalies: LOST_WRITES,
+            anomalies: LOST_WRITE_ANOMALIES,
             steps: &[
                 "Redis acknowledges writes that are only in the page cache.",
                 "[if power-loss] The machine loses power before the next fsync.",
@@ -86,5 +86,5 @@ pub(super) const EVERYSEC: ReadyMade = ReadyMade {
             cost: "Every write waits for an fsync.",
         }],
     },
-    ..ALWAYS
+    ..FSYNC_ALWAYS
 };

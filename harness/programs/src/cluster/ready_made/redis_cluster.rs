@@ -1,14 +1,15 @@
 //! The real Redis as a cluster, which shards its keys and replaces masters by itself.
 
-use netsplit_runtime::system::story::{Failure, LOST_WRITES, Story};
+use netsplit_runtime::system::description::{Failure, LOST_WRITE_ANOMALIES, SystemDescription};
 
 use super::redis::REDIS;
-use super::{ReadyMade, Source};
+use super::{BuiltInServer, Citation};
 
-const WRITE_SAFETY: &str = "https://redis.io/docs/latest/operate/oss_and_stack/reference/cluster-spec/#write-safety";
+const WRITE_SAFETY_DOCS_URL: &str =
+    "https://redis.io/docs/latest/operate/oss_and_stack/reference/cluster-spec/#write-safety";
 
 /// Loses acknowledged writes at a failover.
-pub(super) const CLUSTER: ReadyMade = ReadyMade {
+pub(super) const CLUSTER: BuiltInServer = BuiltInServer {
     name: "redis-cluster",
     about: "a Redis Cluster with three masters, each with one replica for failover",
     gives_up: "acknowledged writes that have not reached the new master",
@@ -16,15 +17,19 @@ pub(super) const CLUSTER: ReadyMade = ReadyMade {
     instead: &[],
     scripts: &[],
     server: REDIS,
-    promised: Source {
-        says: "“there are small windows where acknowledged writes can be lost”", link: WRITE_SAFETY
+    promised: Citation {
+        says: "“there are small windows where acknowledged writes can be lost”",
+        link: WRITE_SAFETY_DOCS_URL,
     },
-    published: Some(Source { says: "a failover loses the writes that only the old master had", link: WRITE_SAFETY }),
-    story: Story {
+    published: Some(Citation {
+        says: "a failover loses the writes that only the old master had",
+        link: WRITE_SAFETY_DOCS_URL,
+    }),
+    story: SystemDescription {
         mechanism: "Each master owns a range of hash slots. It acknowledges a write immediately and replicates it asynchronously. When a \
                     majority of the masters cannot reach a master, they elect one of its replicas to replace it.",
         failures: &[Failure {
-            anomalies: LOST_WRITES,
+            anomalies: LOST_WRITE_ANOMALIES,
             steps: &[
                 "[if partition] A master acknowledges writes that have not reached its replica. If it is partitioned, \
                  it continues until `cluster-node-timeout` expires. [else] A master acknowledges writes that have not \

@@ -1,14 +1,14 @@
 //! The real `ZooKeeper`, with three ways to read.
 
-use netsplit_runtime::system::story::{Failure, OLD_READS, Story};
+use netsplit_runtime::system::description::{Failure, STALE_READ_ANOMALIES, SystemDescription};
 
-use super::{ReadyMade, Server, Source};
+use super::{BuiltInServer, Citation, Server};
 
-const WRITE_FIRST: &str = "Perform a write before each read, because a write needs a majority. `sync` only contacts the leader, which may have been deposed.";
-const COST: &str = "Every read needs a round trip to a majority and an fsync.";
+const WRITE_FIRST_FIX: &str = "Perform a write before each read, because a write needs a majority. `sync` only contacts the leader, which may have been deposed.";
+const WRITE_FIRST_COST: &str = "Every read needs a round trip to a majority and an fsync.";
 
 /// Shows old values.
-pub(super) const PLAIN: ReadyMade = ReadyMade {
+pub(super) const PLAIN_READS: BuiltInServer = BuiltInServer {
     name: "zookeeper",
     about: "three ZooKeeper servers that commit writes with a majority and serve reads from local state",
     gives_up: "read freshness: a server that has not applied a write yet returns the previous value",
@@ -20,43 +20,43 @@ pub(super) const PLAIN: ReadyMade = ReadyMade {
         version: &["java", "-cp", "/usr/share/java/zookeeper.jar", "org.apache.zookeeper.version.VersionInfoMain"],
         install: "`apt-get install zookeeper default-jre-headless`",
     },
-    promised: Source {
+    promised: Citation {
         says: "reads “are not linearizable since they can return potentially stale data”",
         link: "https://zookeeper.apache.org/doc/r3.8.0/zookeeperInternals.html#sc_consistency",
     },
-    published: Some(Source {
+    published: Some(Citation {
         says: "reads may be stale",
         link: "https://zookeeper.apache.org/doc/r3.8.0/zookeeperInternals.html#sc_consistency",
     }),
-    story: Story {
+    story: SystemDescription {
         mechanism: "The leader orders all writes, and acknowledges a write when a majority has stored it. The server that receives a \
                     read serves it from local state.",
         failures: &[Failure {
-            anomalies: OLD_READS,
+            anomalies: STALE_READ_ANOMALIES,
             steps: &[
                 "A majority stores a write, and the write is acknowledged.",
                 "A client reads the same znode from a server that has not applied the write yet.",
                 "The server responds immediately with the previous value.",
             ],
-            remedy: WRITE_FIRST,
+            remedy: WRITE_FIRST_FIX,
             variant: Some("zookeeper-write-first"),
-            cost: COST,
+            cost: WRITE_FIRST_COST,
         }],
     },
 };
 
 /// Catches up before it answers.
-pub(super) const SYNC: ReadyMade = ReadyMade {
+pub(super) const READ_AFTER_SYNC: BuiltInServer = BuiltInServer {
     name: "zookeeper-sync",
     about: "`zookeeper` with a `sync` before every read",
     gives_up: "read freshness on a deposed leader that has not detected the new leader yet",
     instead: &[("\"zookeeper\"", "\"zookeeper-sync\""), ("zookeeper.py plain", "zookeeper.py sync")],
     published: None,
-    story: Story {
+    story: SystemDescription {
         mechanism: "A majority commits every write. Before a read, the server catches up with the leader. The leader does not confirm \
                     its leadership first.",
         failures: &[Failure {
-            anomalies: OLD_READS,
+            anomalies: STALE_READ_ANOMALIES,
             steps: &[
                 "[if pause] The leader is paused. The other servers elect a new leader, which acknowledges a write. \
                  [else if partition] The leader is partitioned. The other servers elect a new leader, which \
@@ -64,24 +64,24 @@ pub(super) const SYNC: ReadyMade = ReadyMade {
                 "The old leader receives a `sync`, and responds without contacting a majority.",
                 "The following read returns the value from before the write.",
             ],
-            remedy: WRITE_FIRST,
+            remedy: WRITE_FIRST_FIX,
             variant: Some("zookeeper-write-first"),
-            cost: COST,
+            cost: WRITE_FIRST_COST,
         }],
     },
-    ..PLAIN
+    ..PLAIN_READS
 };
 
 /// Is linearizable.
-pub(super) const AFTER_WRITE: ReadyMade = ReadyMade {
+pub(super) const READ_AFTER_WRITE: BuiltInServer = BuiltInServer {
     name: "zookeeper-write-first",
     about: "`zookeeper` with a write to another znode before every read",
     gives_up: "availability without a majority",
     instead: &[("\"zookeeper\"", "\"zookeeper-write-first\""), ("zookeeper.py plain", "zookeeper.py write")],
     published: None,
-    story: Story {
+    story: SystemDescription {
         mechanism: "A server acknowledges a write when a majority has stored it and the server has applied all earlier writes. The next read sees those writes.",
         failures: &[],
     },
-    ..PLAIN
+    ..PLAIN_READS
 };

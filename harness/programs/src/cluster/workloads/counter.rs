@@ -4,21 +4,21 @@ use std::sync::Arc;
 
 use netsplit_checker::Value;
 use netsplit_runtime::net::call::CallError;
-use netsplit_workloads::load::Keys;
+use netsplit_workloads::load::KeyDistribution;
 use netsplit_workloads::{Invocation, Op, Workload, objects};
 use serde_json::Value as Json;
 
-use super::{Counter, Definition, RequestTable, TableField, its_own, unknown};
-use crate::cluster::ask::{About, Asker};
+use super::{Counter, Definition, RequestTable, TableField, placeholder_client, unknown_operation_error};
 use crate::cluster::outcome::Intent;
 use crate::cluster::request::Request;
 use crate::cluster::request_checks::{validate_key_placeholder, validate_value_placeholder};
-use crate::cluster::values::count;
+use crate::cluster::requester::{RequestArgs, Requester};
+use crate::cluster::values::decode_counter;
 
 /// The `counter` workload.
 pub(super) static COUNTER: Definition = Definition {
-    workload: Workload { name: "counter", ..objects::counter(its_own) },
-    keys: Some((Keys::OF_OPERATIONS, objects::increments_on)),
+    workload: Workload { name: "counter", ..objects::counter(placeholder_client) },
+    keys: Some((KeyDistribution::DEFAULT_FOR_OPERATIONS, objects::generate_increments)),
     decode,
     table: Some(TableField {
         get: |cluster| Some(cluster.counter.as_ref()?),
@@ -40,24 +40,25 @@ impl RequestTable for Counter {
         validate_key_placeholder(request, self)
     }
 
-    fn invoke<'a>(&'a self, asker: &'a mut Asker, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
+    fn invoke<'a>(&'a self, requester: &'a mut Requester, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
         Box::pin(async move {
             match op.f.as_str() {
-                "increment" => {
-                    asker.send(node, (&self.increment, Intent::Write, About::of(op))).await.map(|_| Value::Nil)
-                }
-                "read" => count(asker.read(node, &self.read, About::of(op)).await?),
-                _ => Err(unknown(op)),
+                "increment" => requester
+                    .send(node, (&self.increment, Intent::Write, RequestArgs::from_op(op)))
+                    .await
+                    .map(|_| Value::Nil),
+                "read" => decode_counter(requester.read(node, &self.read, RequestArgs::from_op(op)).await?),
+                _ => Err(unknown_operation_error(op)),
             }
         })
     }
 
-    fn boxed(&self) -> Box<dyn RequestTable> {
+    fn clone_boxed(&self) -> Box<dyn RequestTable> {
         Box::new(self.clone())
     }
 }
 
 /// Converts a client program's result to the value in the history.
 fn decode(op: &Op, value: Option<Json>) -> Result<Value, CallError> {
-    if op.f == "read" { count(value) } else { Ok(Value::Nil) }
+    if op.f == "read" { decode_counter(value) } else { Ok(Value::Nil) }
 }

@@ -4,21 +4,21 @@ use std::sync::Arc;
 
 use netsplit_checker::Value;
 use netsplit_runtime::net::call::CallError;
-use netsplit_workloads::load::Keys;
+use netsplit_workloads::load::KeyDistribution;
 use netsplit_workloads::{Invocation, Op, Workload, objects};
 use serde_json::{Value as Json, json};
 
-use super::{Definition, Lists, RequestTable, TableField, its_own, unknown};
-use crate::cluster::ask::{About, Asker};
+use super::{Definition, Lists, RequestTable, TableField, placeholder_client, unknown_operation_error};
 use crate::cluster::outcome::Intent;
 use crate::cluster::request::Request;
 use crate::cluster::request_checks::{validate_key_placeholder, validate_value_placeholder};
-use crate::cluster::values::elements;
+use crate::cluster::requester::{RequestArgs, Requester};
+use crate::cluster::values::decode_list;
 
 /// The `lists` workload.
 pub(super) static LISTS_OF_NUMBERS: Definition = Definition {
-    workload: Workload { name: "lists", ..objects::lists(its_own) },
-    keys: Some((Keys::OF_OPERATIONS, objects::appends_on)),
+    workload: Workload { name: "lists", ..objects::lists(placeholder_client) },
+    keys: Some((KeyDistribution::DEFAULT_FOR_OPERATIONS, objects::generate_appends)),
     decode: decode_steps,
     table: Some(TableField {
         get: |cluster| Some(cluster.lists.as_ref()?),
@@ -40,15 +40,15 @@ impl RequestTable for Lists {
         validate_key_placeholder(request, self)
     }
 
-    fn invoke<'a>(&'a self, asker: &'a mut Asker, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
+    fn invoke<'a>(&'a self, requester: &'a mut Requester, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
         Box::pin(async move {
-            let step = op.args.first().and_then(Step::of).ok_or_else(|| unknown(op))?;
-            let shown = asker.send(node, step.request(&self.append, &self.read)).await?;
-            Ok(Op::new(&op.f, [step.shown(shown)?]).value())
+            let step = op.args.first().and_then(Step::from_json).ok_or_else(|| unknown_operation_error(op))?;
+            let response = requester.send(node, step.request(&self.append, &self.read)).await?;
+            Ok(Op::new(&op.f, [step.to_completed_json(response)?]).value())
         })
     }
 
-    fn boxed(&self) -> Box<dyn RequestTable> {
+    fn clone_boxed(&self) -> Box<dyn RequestTable> {
         Box::new(self.clone())
     }
 }
@@ -59,44 +59,49 @@ pub(super) fn decode_steps(op: &Op, value: Option<Json>) -> Result<Value, CallEr
         Some(Json::Array(steps)) if steps.len() == op.args.len() => steps,
         _ => return Err(CallError::Lost("a transaction is answered with all its steps".into())),
     };
-    let steps = steps.iter().zip(&op.args).map(|(answer, asked)| {
-        if asked[0] != "r" {
-            return Ok(asked.clone());
+    let steps = steps.iter().zip(&op.args).map(|(completed_step, requested_step)| {
+        if requested_step[0] != "r" {
+            return Ok(requested_step.clone());
         }
-        let read = elements(answer.get(2).filter(|read| !read.is_null()).cloned())?;
-        Ok(json!(["r", asked[1], read]))
+        let list_values = decode_list(completed_step.get(2).filter(|list_values| !list_values.is_null()).cloned())?;
+        Ok(json!(["r", requested_step[1], list_values]))
     });
     Ok(Op::new(&op.f, steps.collect::<Result<Vec<_>, CallError>>()?).value())
 }
 
 /// One step on a list: `["append", KEY, NUMBER]` or `["r", KEY, null]`.
 pub(super) struct Step<'o> {
-    appends: bool,
-    about: About<'o>,
+    is_append: bool,
+    placeholder_values: RequestArgs<'o>,
 }
 
 impl<'o> Step<'o> {
-    pub(super) fn of(step: &'o Json) -> Option<Step<'o>> {
+    pub(super) fn from_json(step: &'o Json) -> Option<Step<'o>> {
         match step.as_array()?.get(..3)? {
-            [Json::String(f), Json::String(key), value] => {
-                Some(Step { appends: f == "append", about: About { key, value: Some(value), old: None } })
-            }
+            [Json::String(f), Json::String(key), value] => Some(Step {
+                is_append: f == "append",
+                placeholder_values: RequestArgs { key, value: Some(value), old: None },
+            }),
             _ => None,
         }
     }
 
     /// Chooses the request for this step.
-    pub(super) fn request(&self, append: &'o Request, read: &'o Request) -> (&'o Request, Intent, About<'o>) {
-        if self.appends { (append, Intent::Write, self.about) } else { (read, Intent::ReadList, self.about) }
+    pub(super) fn request(&self, append: &'o Request, read: &'o Request) -> (&'o Request, Intent, RequestArgs<'o>) {
+        if self.is_append {
+            (append, Intent::Write, self.placeholder_values)
+        } else {
+            (read, Intent::ReadList, self.placeholder_values)
+        }
     }
 
     /// The step with what it read.
-    pub(super) fn shown(&self, answer: Option<Json>) -> Result<Json, CallError> {
-        let key = self.about.key;
-        if self.appends {
-            return Ok(json!(["append", key, self.about.value]));
+    pub(super) fn to_completed_json(&self, response: Option<Json>) -> Result<Json, CallError> {
+        let key = self.placeholder_values.key;
+        if self.is_append {
+            return Ok(json!(["append", key, self.placeholder_values.value]));
         }
-        Ok(json!(["r", key, elements(answer)?]))
+        Ok(json!(["r", key, decode_list(response)?]))
     }
 }
 
@@ -105,11 +110,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn rows_with_several_numbers_are_one_list_of_numbers() {
+    fn flattens_rows_with_several_numbers_into_one_list() {
         let read = json!(["r", "k", null]);
-        let shown = |answer| Step::of(&read).expect("it is a step").shown(Some(answer));
-        for answer in [json!("1 2 3"), json!([1, 2, 3]), json!(["1", "2", "3"]), json!(["1 2", "3"])] {
-            assert_eq!(shown(answer), Ok(json!(["r", "k", [1, 2, 3]])));
+        let complete_read = |response| Step::from_json(&read).expect("it is a step").to_completed_json(Some(response));
+        for response in [json!("1 2 3"), json!([1, 2, 3]), json!(["1", "2", "3"]), json!(["1 2", "3"])] {
+            assert_eq!(complete_read(response), Ok(json!(["r", "k", [1, 2, 3]])));
         }
     }
 }

@@ -17,27 +17,27 @@ use std::time::Duration;
 
 use futures::FutureExt;
 use netsplit_checker::Value;
-pub use netsplit_core::cluster::clients::{Counter, Does, Lists, Registers, Set, Transactions};
+pub use netsplit_core::cluster::clients::{ClientWorkload, Counter, Lists, Registers, Set, Transactions};
 use netsplit_runtime::net::Net;
 use netsplit_runtime::net::call::CallError;
-use netsplit_workloads::load::Keys;
+use netsplit_workloads::load::KeyDistribution;
 use netsplit_workloads::{Client, Invocation, Op, Script, Shape, Workload};
 use rand_chacha::ChaCha8Rng;
 use serde_json::Value as Json;
 
-use super::ask::Asker;
 use super::lines::ClientProgram;
 use super::outcome::Intent;
 use super::request::Request;
+use super::requester::Requester;
 use super::{ClusterView, ProgramCluster};
 
-/// Declares the definition of each [`Does`] and the list of all definitions, so that the two cannot disagree.
+/// Declares the definition of each [`ClientWorkload`] and the list of all definitions, so that the two cannot disagree.
 macro_rules! workloads {
     ($($variant:ident => $definition:path,)*) => {
         /// Returns the definition of a workload.
-        fn definition_of(does: Does) -> &'static Definition {
+        fn definition_of(does: ClientWorkload) -> &'static Definition {
             match does {
-                $(Does::$variant => &$definition,)*
+                $(ClientWorkload::$variant => &$definition,)*
             }
         }
 
@@ -59,14 +59,14 @@ workloads! {
 }
 
 /// Generates the clients' scripts for a given choice of keys.
-pub(super) type Generate = fn(&mut ChaCha8Rng, &Shape, Keys) -> Vec<Script>;
+pub(super) type ScriptGenerator = fn(&mut ChaCha8Rng, &Shape, KeyDistribution) -> Vec<Script>;
 
 /// Everything that netsplit needs to run one workload against real programs.
 pub(super) struct Definition {
     /// The name, the operations and the checkers. The name is also the name of the request table, if there is one.
     pub(super) workload: Workload,
     /// The keys of seed 0 and the generator that uses them. `None` if seeds do not vary the keys.
-    pub(super) keys: Option<(Keys, Generate)>,
+    pub(super) keys: Option<(KeyDistribution, ScriptGenerator)>,
     /// Converts the `value` of a client program's `ok` response to the value in the history. A missing or null
     /// `value` is passed as `None`.
     pub(super) decode: fn(&Op, Option<Json>) -> Result<Value, CallError>,
@@ -97,10 +97,10 @@ pub(super) trait RequestTable {
     fn validate_request(&self, request: &Request, intent: Intent) -> Result<(), String>;
 
     /// Performs one operation by sending requests, starting at `node`.
-    fn invoke<'a>(&'a self, asker: &'a mut Asker, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a>;
+    fn invoke<'a>(&'a self, requester: &'a mut Requester, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a>;
 
     /// Returns a copy of the table for a client to own.
-    fn boxed(&self) -> Box<dyn RequestTable>;
+    fn clone_boxed(&self) -> Box<dyn RequestTable>;
 }
 
 impl Definition {
@@ -108,31 +108,31 @@ impl Definition {
     ///
     /// The two register workloads share a name and decode responses in the same way. Use
     /// [`ClusterView::definition`] to distinguish them.
-    pub(super) fn named(name: &str) -> Result<&'static Definition, String> {
+    pub(super) fn by_name(name: &str) -> Result<&'static Definition, String> {
         let definition = DEFINITIONS.iter().copied().find(|definition| definition.workload.name == name);
         definition.ok_or_else(|| format!("`{name}` is not a workload for real programs"))
     }
 
     /// Returns this workload's request table, if the config has one.
-    fn table_in<'c>(&self, cluster: &'c ProgramCluster) -> Option<&'c dyn RequestTable> {
+    fn request_table<'c>(&self, cluster: &'c ProgramCluster) -> Option<&'c dyn RequestTable> {
         (self.table.as_ref()?.get)(cluster)
     }
 }
 
 /// The client of such a workload where no cluster says by which requests it asks: see [`ClusterView::client`].
-struct WithoutRequests;
+struct PlaceholderClient;
 
-impl Client for WithoutRequests {
+impl Client for PlaceholderClient {
     fn invoke<'a>(&'a mut self, _: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
         ready(Err(CallError::NotSent(format!("no cluster says which request does `{}`", op.f)))).boxed_local()
     }
 }
 
-fn its_own(_: Net, _: Duration) -> Box<dyn Client> {
-    Box::new(WithoutRequests)
+fn placeholder_client(_: Net, _: Duration) -> Box<dyn Client> {
+    Box::new(PlaceholderClient)
 }
 
-fn unknown(op: &Op) -> CallError {
+fn unknown_operation_error(op: &Op) -> CallError {
     CallError::NotSent(format!("the cluster's file has no `{}` for this workload", op.f))
 }
 
@@ -151,7 +151,7 @@ pub(super) fn visit_request_tables(
 impl ClusterView<'_> {
     /// Returns the request tables of the config, each with the name of its workload.
     pub(super) fn request_tables(&self) -> impl Iterator<Item = (&'static str, &dyn RequestTable)> {
-        DEFINITIONS.iter().filter_map(|definition| Some((definition.workload.name, definition.table_in(self)?)))
+        DEFINITIONS.iter().filter_map(|definition| Some((definition.workload.name, definition.request_table(self)?)))
     }
 
     /// Returns the request table of a workload, or `None` if the config has no table with this name.
@@ -162,14 +162,14 @@ impl ClusterView<'_> {
     /// All that clients send.
     pub(super) fn requests(&self) -> impl Iterator<Item = &Request> {
         let tables = self.workloads().into_iter().filter_map(|workload| self.request_table(workload.name));
-        let of_workloads = tables.flat_map(RequestTable::requests);
-        of_workloads.chain(&self.ready).chain(self.discover.iter().map(|discover| &discover.ask))
+        let workload_requests = tables.flat_map(RequestTable::requests);
+        workload_requests.chain(&self.ready).chain(self.discover.iter().map(|discover| &discover.ask))
     }
 
     /// What its clients can do, in the order in which it is chosen.
     pub(crate) fn workloads(&self) -> Vec<&'static Workload> {
         if let Some(maelstrom) = &self.maelstrom {
-            return vec![crate::maelstrom::workloads::of(maelstrom.workload)];
+            return vec![crate::maelstrom::workloads::for_kind(maelstrom.workload)];
         }
         self.definitions().map(|definition| &definition.workload).collect()
     }
@@ -181,14 +181,15 @@ impl ClusterView<'_> {
 
     /// Returns the workloads of the client program, followed by the workloads that have a request table.
     fn definitions(&self) -> impl Iterator<Item = &'static Definition> {
-        let by_program = self.client.iter().flat_map(|client| &client.does).map(|does| definition_of(*does));
-        by_program.chain(DEFINITIONS.iter().copied().filter(|definition| definition.table_in(self).is_some()))
+        let program_workloads = self.client.iter().flat_map(|client| &client.does).map(|kind| definition_of(*kind));
+        program_workloads
+            .chain(DEFINITIONS.iter().copied().filter(|definition| definition.request_table(self).is_some()))
     }
 }
 
 /// Whether it is the client of this workload.
-pub(crate) fn serves(client: &ClientProgram, workload: &Workload) -> bool {
-    client.does.iter().any(|does| definition_of(*does).workload.name == workload.name)
+pub(crate) fn implements_workload(client: &ClientProgram, workload: &Workload) -> bool {
+    client.does.iter().any(|kind| definition_of(*kind).workload.name == workload.name)
 }
 
 #[cfg(test)]
@@ -221,9 +222,10 @@ mod tests {
             });
             let view = ClusterView(&cluster);
             let tables = view.request_tables();
-            let listed =
-                tables.flat_map(|(name, table)| table.requests().into_iter().map(move |it| (name, it.clone())));
-            assert_eq!(listed.collect::<Vec<_>>(), visited);
+            let shared_requests = tables.flat_map(|(name, table)| {
+                table.requests().into_iter().map(move |table_request| (name, table_request.clone()))
+            });
+            assert_eq!(shared_requests.collect::<Vec<_>>(), visited);
         }
     }
 
@@ -232,6 +234,6 @@ mod tests {
         let cluster = parse(ALL_TABLES).unwrap();
         let cluster = ClusterView(&cluster);
         assert!(cluster.definition("bank").is_none() && cluster.request_table("bank").is_none());
-        assert!(Definition::named("bank").is_err());
+        assert!(Definition::by_name("bank").is_err());
     }
 }

@@ -4,22 +4,22 @@ use std::sync::Arc;
 
 use netsplit_checker::Value;
 use netsplit_runtime::net::call::CallError;
-use netsplit_workloads::load::Keys;
+use netsplit_workloads::load::KeyDistribution;
 use netsplit_workloads::read_write::{self, read_write};
 use netsplit_workloads::{Invocation, Op, Workload, objects};
 use serde_json::Value as Json;
 
-use super::{Definition, Registers, RequestTable, TableField, its_own, unknown};
-use crate::cluster::ask::{About, Asker};
+use super::{Definition, Registers, RequestTable, TableField, placeholder_client, unknown_operation_error};
 use crate::cluster::outcome::Intent;
 use crate::cluster::request::Request;
 use crate::cluster::request_checks::{validate_key_placeholder, validate_value_placeholder};
-use crate::cluster::values::register;
+use crate::cluster::requester::{RequestArgs, Requester};
+use crate::cluster::values::decode_register;
 
 /// Registers without compare-and-set.
 pub(super) static PLAIN_REGISTERS: Definition = Definition {
-    workload: Workload { name: "registers", ..read_write(its_own) },
-    keys: Some((Keys::OF_OPERATIONS, read_write::on)),
+    workload: Workload { name: "registers", ..read_write(placeholder_client) },
+    keys: Some((KeyDistribution::DEFAULT_FOR_OPERATIONS, read_write::generate_with_keys)),
     decode,
     table: Some(TableField {
         get: |cluster| Some(cluster.registers.as_ref().filter(|registers| registers.cas.is_none())?),
@@ -29,8 +29,8 @@ pub(super) static PLAIN_REGISTERS: Definition = Definition {
 
 /// Registers with compare-and-set.
 pub(super) static CAS_REGISTERS: Definition = Definition {
-    workload: Workload { name: "registers", ..objects::registers_with_cas(its_own) },
-    keys: Some((Keys::OF_OPERATIONS, objects::cas_on)),
+    workload: Workload { name: "registers", ..objects::registers_with_cas(placeholder_client) },
+    keys: Some((KeyDistribution::DEFAULT_FOR_OPERATIONS, objects::generate_cas_ops)),
     decode,
     table: Some(TableField {
         get: |cluster| Some(cluster.registers.as_ref().filter(|registers| registers.cas.is_some())?),
@@ -54,25 +54,25 @@ impl RequestTable for Registers {
         validate_key_placeholder(request, self)
     }
 
-    fn invoke<'a>(&'a self, asker: &'a mut Asker, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
+    fn invoke<'a>(&'a self, requester: &'a mut Requester, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
         Box::pin(async move {
-            let about = About::of(op);
+            let placeholder_values = RequestArgs::from_op(op);
             let (request, intent) = match (op.f.as_str(), &self.cas) {
-                ("read", _) => return register(asker.read(node, &self.read, about).await?),
+                ("read", _) => return decode_register(requester.read(node, &self.read, placeholder_values).await?),
                 ("write", _) => (&self.write, Intent::Write),
                 ("cas", Some(cas)) => (cas, Intent::Cas),
-                _ => return Err(unknown(op)),
+                _ => return Err(unknown_operation_error(op)),
             };
-            asker.send(node, (request, intent, about)).await.map(|_| op.value())
+            requester.send(node, (request, intent, placeholder_values)).await.map(|_| op.value())
         })
     }
 
-    fn boxed(&self) -> Box<dyn RequestTable> {
+    fn clone_boxed(&self) -> Box<dyn RequestTable> {
         Box::new(self.clone())
     }
 }
 
 /// Converts a client program's result to the value in the history.
 fn decode(op: &Op, value: Option<Json>) -> Result<Value, CallError> {
-    if op.f == "read" { register(value) } else { Ok(op.value()) }
+    if op.f == "read" { decode_register(value) } else { Ok(op.value()) }
 }

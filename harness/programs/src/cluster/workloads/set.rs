@@ -9,17 +9,17 @@ use netsplit_runtime::net::call::CallError;
 use netsplit_workloads::{Invocation, Op, Workload, objects};
 use serde_json::Value as Json;
 
-use super::{Definition, RequestTable, Set, TableField, its_own, unknown};
-use crate::cluster::ask::{About, Asker};
+use super::{Definition, RequestTable, Set, TableField, placeholder_client, unknown_operation_error};
 use crate::cluster::membership::find_members;
 use crate::cluster::outcome::Intent;
 use crate::cluster::request::Request;
-use crate::cluster::request_checks::reject;
-use crate::cluster::values::{elements, history_value};
+use crate::cluster::request_checks::reject_if;
+use crate::cluster::requester::{RequestArgs, Requester};
+use crate::cluster::values::{decode_list, to_history_value};
 
 /// The `set` workload.
 pub(super) static SET: Definition = Definition {
-    workload: Workload { name: "set", ..objects::set(its_own) },
+    workload: Workload { name: "set", ..objects::set(placeholder_client) },
     keys: None,
     decode,
     table: Some(TableField {
@@ -29,7 +29,7 @@ pub(super) static SET: Definition = Definition {
 };
 
 /// At most this many elements of a set are looked for at the same time.
-const SIDE_BY_SIDE: usize = 32;
+const MAX_CONCURRENT_LOOKUPS: usize = 32;
 
 impl RequestTable for Set {
     fn requests(&self) -> Vec<&Request> {
@@ -42,44 +42,45 @@ impl RequestTable for Set {
 
     fn validate_request(&self, request: &Request, _: Intent) -> Result<(), String> {
         let has_parts = self.parts.is_some_and(|parts| parts.get() > 1);
-        reject(has_parts && !request.has_key(), "`parts` needs `{key}` in both `add` and `read`")
+        reject_if(has_parts && !request.has_key(), "`parts` needs `{key}` in both `add` and `read`")
     }
 
-    fn invoke<'a>(&'a self, asker: &'a mut Asker, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
+    fn invoke<'a>(&'a self, requester: &'a mut Requester, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
         Box::pin(async move {
             match op.f.as_str() {
                 "add" => {
-                    let key = &self.part(op.args.first().and_then(Json::as_u64));
-                    asker
-                        .send(node, (&self.add, Intent::Write, About { key, ..About::of(op) }))
+                    let key = &self.part_key(op.args.first().and_then(Json::as_u64));
+                    requester
+                        .send(node, (&self.add, Intent::Write, RequestArgs { key, ..RequestArgs::from_op(op) }))
                         .await
                         .map(|_| op.value())
                 }
-                "read" if self.read.names("value") => {
-                    let share = op.args.len().div_ceil(SIDE_BY_SIDE).max(1);
-                    let shares = op.args.chunks(share).map(|share| find_members(asker.fork(), node, self, share));
-                    Ok(Value::list(try_join_all(shares).await?.concat()))
+                "read" if self.read.uses_placeholder("value") => {
+                    let chunk = op.args.len().div_ceil(MAX_CONCURRENT_LOOKUPS).max(1);
+                    let lookups = op.args.chunks(chunk).map(|chunk| find_members(requester.fork(), node, self, chunk));
+                    Ok(Value::list(try_join_all(lookups).await?.concat()))
                 }
                 "read" => {
-                    let mut all = Vec::new();
+                    let mut members = Vec::new();
                     for part in 0..self.parts.map_or(1, NonZeroU8::get) {
-                        let key = &self.part(Some(part.into()));
-                        let step = (&self.read, Intent::ReadList, About { key, ..About::default() });
-                        all.extend(elements(asker.send(node, step).await?)?);
+                        let key = &self.part_key(Some(part.into()));
+                        let read_request =
+                            (&self.read, Intent::ReadList, RequestArgs { key, ..RequestArgs::default() });
+                        members.extend(decode_list(requester.send(node, read_request).await?)?);
                     }
-                    Ok(Value::list(all.iter().map(history_value)))
+                    Ok(Value::list(members.iter().map(to_history_value)))
                 }
-                _ => Err(unknown(op)),
+                _ => Err(unknown_operation_error(op)),
             }
         })
     }
 
-    fn boxed(&self) -> Box<dyn RequestTable> {
+    fn clone_boxed(&self) -> Box<dyn RequestTable> {
         Box::new(self.clone())
     }
 }
 
 /// Converts a client program's result to the value in the history.
 fn decode(op: &Op, value: Option<Json>) -> Result<Value, CallError> {
-    if op.f == "read" { Ok(Value::list(elements(value)?.iter().map(history_value))) } else { Ok(op.value()) }
+    if op.f == "read" { Ok(Value::list(decode_list(value)?.iter().map(to_history_value))) } else { Ok(op.value()) }
 }

@@ -3,26 +3,26 @@
 use std::sync::Arc;
 
 use netsplit_workloads::append::{self, APPEND};
-use netsplit_workloads::load::Keys;
+use netsplit_workloads::load::KeyDistribution;
 use netsplit_workloads::{Invocation, Op, Workload};
 
 use super::lists::{Step, decode_steps};
-use super::{Definition, RequestTable, TableField, Transactions, its_own, unknown};
-use crate::cluster::ask::Asker;
+use super::{Definition, RequestTable, TableField, Transactions, placeholder_client, unknown_operation_error};
 use crate::cluster::outcome::Intent;
-use crate::cluster::protocol::statements::verbs;
+use crate::cluster::protocol::statements::leading_keywords;
 use crate::cluster::request::Request;
-use crate::cluster::request_checks::{reject, validate_key_placeholder, validate_value_placeholder};
+use crate::cluster::request_checks::{reject_if, validate_key_placeholder, validate_value_placeholder};
+use crate::cluster::requester::Requester;
 
 /// The `transactions` workload.
 pub(super) static TRANSACTIONS: Definition = Definition {
     workload: Workload {
         name: "transactions",
         about: "transactions that append to lists and read them: isolation as Adya defines it",
-        client: its_own,
+        client: placeholder_client,
         ..APPEND
     },
-    keys: Some((Keys::OF_TRANSACTIONS, append::on)),
+    keys: Some((KeyDistribution::DEFAULT_FOR_TRANSACTIONS, append::generate_with_keys)),
     decode: decode_steps,
     table: Some(TableField {
         get: |cluster| Some(cluster.transactions.as_ref()?),
@@ -42,7 +42,7 @@ impl RequestTable for Transactions {
     fn validate(&self) -> Result<(), String> {
         let dialect = |step: &Request| step.statement().map(|(dialect, _)| dialect);
         let example = "append = { sql = \"UPDATE …\" }";
-        reject(
+        reject_if(
             dialect(&self.read).is_none() || dialect(&self.read) != dialect(&self.append),
             &format!("`[transactions]` needs two `sql` requests or two `mysql` requests, such as {example}"),
         )
@@ -53,15 +53,17 @@ impl RequestTable for Transactions {
         validate_key_placeholder(request, self)?;
         let Some((_, statement)) = request.statement() else { return Ok(()) };
         let options = request.options();
-        reject(
-            verbs(statement.as_str()).iter().any(|verb| ["START", "COMMIT", "ROLLBACK"].contains(&verb.as_str())),
+        reject_if(
+            leading_keywords(statement.as_str())
+                .iter()
+                .any(|verb| ["START", "COMMIT", "ROLLBACK"].contains(&verb.as_str())),
             "netsplit begins and commits each transaction itself; write only the statements of one step",
         )?;
-        reject(
-            !options.ok_texts.is_empty() || !options.more_none.is_empty(),
+        reject_if(
+            !options.ok_texts.is_empty() || !options.extra_none.is_empty(),
             "`ok` and `none` have no effect in a transaction, because an error aborts it",
         )?;
-        reject(
+        reject_if(
             self.requests()
                 .iter()
                 .any(|sibling| sibling.port != request.port || sibling.options().login != options.login),
@@ -69,19 +71,25 @@ impl RequestTable for Transactions {
         )
     }
 
-    fn invoke<'a>(&'a self, asker: &'a mut Asker, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
+    fn invoke<'a>(&'a self, requester: &'a mut Requester, node: &'a Arc<str>, op: &'a Op) -> Invocation<'a> {
         Box::pin(async move {
-            let steps: Vec<Step<'_>> =
-                op.args.iter().map(Step::of).collect::<Option<_>>().ok_or_else(|| unknown(op))?;
+            let steps: Vec<Step<'_>> = op
+                .args
+                .iter()
+                .map(Step::from_json)
+                .collect::<Option<_>>()
+                .ok_or_else(|| unknown_operation_error(op))?;
             let requests: Vec<_> = steps.iter().map(|step| step.request(&self.append, &self.read)).collect();
-            let answers = asker.transact(node, &requests).await?;
-            let shown =
-                steps.iter().zip(answers).map(|(step, answer)| step.shown(Some(answer).filter(|it| !it.is_null())));
-            Ok(Op::new(&op.f, shown.collect::<Result<Vec<_>, _>>()?).value())
+            let responses = requester.transact(node, &requests).await?;
+            let completed_steps = steps
+                .iter()
+                .zip(responses)
+                .map(|(step, response)| step.to_completed_json(Some(response).filter(|value| !value.is_null())));
+            Ok(Op::new(&op.f, completed_steps.collect::<Result<Vec<_>, _>>()?).value())
         })
     }
 
-    fn boxed(&self) -> Box<dyn RequestTable> {
+    fn clone_boxed(&self) -> Box<dyn RequestTable> {
         Box::new(self.clone())
     }
 }

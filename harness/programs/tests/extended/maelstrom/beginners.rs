@@ -9,7 +9,7 @@ use netsplit_programs::maelstrom::options::Kind;
 use netsplit_report::Report;
 
 /// The beginning of a node that answers what `answer` says: a body, or nothing.
-const BEGINNING: &str = "
+const SCRIPT_PRELUDE: &str = "
 import json, sys
 def reply(message, **body):
     body['in_reply_to'] = message['body']['msg_id']
@@ -21,8 +21,8 @@ for line in sys.stdin:
 ";
 
 /// The first finding of a run whose nodes do this for each message.
-fn first(code: &str) -> Option<Evidence> {
-    let script = format!("{BEGINNING}{code}");
+fn first_finding(code: &str) -> Option<Evidence> {
+    let script = format!("{SCRIPT_PRELUDE}{code}");
     let trial = run(Maelstrom::new(Kind::Echo), &[PYTHON, "-c", &script], 0);
     trial.results.evidence().next().map(|(_, evidence)| evidence.clone())
 }
@@ -42,10 +42,10 @@ fn a_crash_is_reported_with_its_whole_stack_trace() {
 }
 
 #[test]
-fn a_mistake_is_told_in_words_with_the_last_lines_of_the_log() {
+fn mistakes_are_explained_with_the_last_log_lines() {
     require(PYTHON);
     let init = "    if body['type'] == 'init': reply(message, type='init_ok'); continue\n";
-    for (code, kind, said) in [
+    for (code, kind, expected_text) in [
         ("    print('hello', flush=True)", "text-on-stdout", "printed `hello` to standard output"),
         ("    pass", "no-init-ok", "did not respond to `init` within 10 s"),
         ("    reply(message, type='ok')", "unfit-answer", "expected `init_ok` with `in_reply_to` 1"),
@@ -59,10 +59,10 @@ fn a_mistake_is_told_in_words_with_the_last_lines_of_the_log() {
             "no `echo` request succeeded",
         ),
     ] {
-        let evidence = first(code).expect(kind);
-        assert!(evidence.anomaly == kind && evidence.summary.contains(said), "{said}: {evidence:?}");
+        let evidence = first_finding(code).expect(kind);
+        assert!(evidence.anomaly == kind && evidence.summary.contains(expected_text), "{expected_text}: {evidence:?}");
         let details = ["logged: got", "no answer within", "error 13: oh no"];
-        let logged = evidence.steps.iter().any(|step| details.iter().any(|detail| step.contains(detail)));
-        assert!(logged, "{evidence:?}");
+        let has_details = evidence.steps.iter().any(|step| details.iter().any(|detail| step.contains(detail)));
+        assert!(has_details, "{evidence:?}");
     }
 }

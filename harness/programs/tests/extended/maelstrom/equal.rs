@@ -4,36 +4,36 @@ use std::process::Command;
 
 use netsplit_processes::Engine;
 
-use super::{PYTHON, of_node, require};
+use super::{PYTHON, require, run_python_node};
 use netsplit_core::capsule::digest;
 use netsplit_core::pipeline::Trial;
 use netsplit_core::plan::case::Case;
 use netsplit_core::registry::Registry;
 
 /// Set in the process that runs the case for a test in another one.
-const ALONE: &str = "NETSPLIT_TEST_ALONE";
+const CHILD_ENV_VAR: &str = "NETSPLIT_TEST_ALONE";
 
 #[test]
 fn a_run_in_another_process_is_equal() {
     require(PYTHON);
-    let trial = of_node("broadcast", true, 7);
-    let digest = digest::of(&trial.recording);
-    if std::env::var_os(ALONE).is_some() {
+    let trial = run_python_node("broadcast", true, 7);
+    let digest = digest::compute(&trial.recording);
+    if std::env::var_os(CHILD_ENV_VAR).is_some() {
         return println!("digest {digest}");
     }
-    let mut other = Command::new(std::env::current_exe().unwrap());
-    other.args(["--exact", "--nocapture", "maelstrom::equal::a_run_in_another_process_is_equal"]);
-    other.env(ALONE, "1").stdout(std::process::Stdio::piped());
-    let other = Engine::between_runs(|| other.spawn()).unwrap().wait_with_output().unwrap();
-    let said = String::from_utf8_lossy(&other.stdout);
-    assert!(said.contains(&format!("digest {digest}")), "{said}");
+    let mut child = Command::new(std::env::current_exe().unwrap());
+    child.args(["--exact", "--nocapture", "maelstrom::equal::a_run_in_another_process_is_equal"]);
+    child.env(CHILD_ENV_VAR, "1").stdout(std::process::Stdio::piped());
+    let child = Engine::between_runs(|| child.spawn()).unwrap().wait_with_output().unwrap();
+    let stdout = String::from_utf8_lossy(&child.stdout);
+    assert!(stdout.contains(&format!("digest {digest}")), "{stdout}");
 }
 
 #[test]
-fn a_plan_can_be_run_again_without_the_command_that_drew_it() {
+fn serialized_plan_reproduces_the_digest() {
     require(PYTHON);
-    let trial = of_node("lin-kv", false, 3);
+    let trial = run_python_node("lin-kv", false, 3);
     let json = serde_json::to_string(&trial.case.plan).unwrap();
-    let case = Case::of(serde_json::from_str(&json).unwrap(), &Registry::builtin()).unwrap();
-    assert_eq!(Trial::of(case).unwrap().results.digest, trial.results.digest);
+    let case = Case::from_plan(serde_json::from_str(&json).unwrap(), &Registry::builtin()).unwrap();
+    assert_eq!(Trial::run(case).unwrap().results.digest, trial.results.digest);
 }

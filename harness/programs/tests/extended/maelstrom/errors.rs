@@ -18,9 +18,10 @@ fn run(workload: Kind, failing: &str, period: u32, codes: &str) -> Results {
     let cluster = Maelstrom::new(workload).cluster(&command, 1);
     cluster.allow();
     let registry = Registry::builtin().with_cluster(&cluster);
-    let usual = Config::first_of(&registry).unwrap();
-    let config = Config { nemesis: "none".into(), clients: 3, rate: 50, time_limit: Duration::from_secs(5), ..usual };
-    Trial::of(Case::draw(0, &config, &registry).unwrap()).unwrap().results
+    let defaults = Config::for_first_system(&registry).unwrap();
+    let config =
+        Config { nemesis: "none".into(), clients: 3, rate: 50, time_limit: Duration::from_secs(5), ..defaults };
+    Trial::run(Case::generate(0, &config, &registry).unwrap()).unwrap().results
 }
 
 #[test]

@@ -23,7 +23,7 @@ fn the_tutorial_node_loses_a_message_until_it_is_fixed() {
     let report = Report { case: &trial.case, recording: &trial.recording, results, replay: "", frequency: None };
     let (_, cause) = report.summary().into_iter().find(|(label, _)| *label == "Cause").expect("the report has a cause");
     let event =
-        |index: Option<&u64>| trial.recording.history.events.iter().find(|it| Some(&it.index) == index).unwrap();
+        |index: Option<&u64>| trial.recording.history.events.iter().find(|entry| Some(&entry.index) == index).unwrap();
     let [write, read] = [evidence.operations.first(), evidence.culprit.as_ref()].map(event);
     for (event, action) in [(write, "acknowledged broadcast"), (read, "served read")] {
         assert!(cause.contains(&format!("{} {action} #{}", event.node.as_ref().unwrap(), event.index)), "{cause}");

@@ -9,11 +9,11 @@ mod term;
 
 use std::collections::BTreeMap;
 
-use super::cursor::{Cursor, lossy};
+use super::cursor::{Cursor, lossy_string};
 use super::{Reader, Side};
 use decode::{Decoder, VERSION};
 
-const HEADER: u8 = 68;
+const DIST_HEADER: u8 = 68;
 const FIRST_FRAGMENT: u8 = 69;
 const LATER_FRAGMENT: u8 = 70;
 const PASS_THROUGH: u8 = 112;
@@ -23,14 +23,14 @@ const MAX_ATOM_BYTES: usize = 4 * 255;
 
 pub(super) fn recognize(side: Side, bytes: &[u8]) -> Option<Box<dyn Reader>> {
     let mut packet = Cursor(bytes);
-    let name = own_name(packet.counted(2)?)?;
+    let name = sender_name(packet.read_length_prefixed(2)?)?;
     (side == Side::Client && packet.0.is_empty() && name.contains(&b'@')).then(|| Box::new(Erlang::default()) as _)
 }
 
 /// The name in the first message of a handshake, of version 6 or 5.
-fn own_name(message: &[u8]) -> Option<&[u8]> {
+fn sender_name(message: &[u8]) -> Option<&[u8]> {
     match message {
-        [b'N', rest @ ..] => Cursor(rest.get(12..)?).counted(2),
+        [b'N', rest @ ..] => Cursor(rest.get(12..)?).read_length_prefixed(2),
         [b'n', 0, 5, rest @ ..] => rest.get(4..),
         _ => None,
     }
@@ -44,25 +44,25 @@ struct Direction {
     /// The sender has done its part of the handshake.
     is_connected: bool,
     /// By segment and index.
-    cache: BTreeMap<(u8, u8), String>,
+    atom_cache: BTreeMap<(u8, u8), String>,
 }
 
 impl Reader for Erlang {
-    fn length_bytes(&self, side: Side, bytes: &[u8]) -> Option<usize> {
+    fn message_length(&self, side: Side, bytes: &[u8]) -> Option<usize> {
         let width_bytes = if self.0[side as usize].is_connected { 4 } else { 2 };
-        Some(width_bytes + Cursor(bytes).number(width_bytes)?)
+        Some(width_bytes + Cursor(bytes).read_uint(width_bytes)?)
     }
 
-    fn text(&mut self, side: Side, message: &[u8]) -> Option<String> {
+    fn decode_message(&mut self, side: Side, message: &[u8]) -> Option<String> {
         let direction = &mut self.0[side as usize];
         if direction.is_connected {
-            return direction.signal(&message[4..]);
+            return direction.decode_signal(&message[4..]);
         }
         let (tag, rest) = message[2..].split_first()?;
         direction.is_connected = matches!(tag, b'r' | b'a');
         let step = match (side, tag) {
-            (Side::Client, b'N' | b'n') => format!("this is {}", lossy(own_name(&message[2..])?)),
-            (_, b's') => lossy(rest),
+            (Side::Client, b'N' | b'n') => format!("this is {}", lossy_string(sender_name(&message[2..])?)),
+            (_, b's') => lossy_string(rest),
             (Side::Server, b'N' | b'n') => "challenge".to_owned(),
             (Side::Client, b'c') => "more flags".to_owned(),
             (Side::Client, b'r') => "reply to the challenge".to_owned(),
@@ -74,37 +74,39 @@ impl Reader for Erlang {
 }
 
 impl Direction {
-    fn signal(&mut self, message: &[u8]) -> Option<String> {
+    fn decode_signal(&mut self, message: &[u8]) -> Option<String> {
         let mut bytes = Cursor(match message {
             [] => return Some("tick".to_owned()),
             [VERSION, LATER_FRAGMENT, ..] => return Some("more of a long message".to_owned()),
             [VERSION, FIRST_FRAGMENT, rest @ ..] => rest.get(16..)?,
-            [VERSION, HEADER, rest @ ..] | [PASS_THROUGH, rest @ ..] => rest,
+            [VERSION, DIST_HEADER, rest @ ..] | [PASS_THROUGH, rest @ ..] => rest,
             _ => return None,
         });
-        let atoms = if message[0] == PASS_THROUGH { Vec::new() } else { self.atoms(&mut bytes)? };
+        let atoms = if message[0] == PASS_THROUGH { Vec::new() } else { self.read_header_atoms(&mut bytes)? };
         let mut decoder = Decoder::new(bytes, &atoms);
-        Some(signal::text(&decoder.term(), &decoder.term()))
+        Some(signal::format_signal(&decoder.next_term(), &decoder.next_term()))
     }
 
     /// The atoms that a header lists for its message.
-    fn atoms(&mut self, header: &mut Cursor<'_>) -> Option<Vec<String>> {
-        let count = header.number(1)?;
+    fn read_header_atoms(&mut self, header: &mut Cursor<'_>) -> Option<Vec<String>> {
+        let count = header.read_uint(1)?;
         if count == 0 {
             return Some(Vec::new());
         }
         // Half a byte for each atom, and one more that says how wide lengths are.
-        let halves = header.take(count / 2 + 1)?;
-        let flags = |at: usize| halves[at / 2] >> (at % 2 * 4);
+        let flag_bytes = header.take(count / 2 + 1)?;
+        let flags = |index: usize| flag_bytes[index / 2] >> (index % 2 * 4);
         let width_bytes = 1 + usize::from(flags(count) & 1);
-        let atom = |at| {
-            let (is_new, slot) = (flags(at) & 0b1000 != 0, (flags(at) & 0b111, header.byte()?));
+        let read_atom = |index| {
+            let (is_new, slot) = (flags(index) & 0b1000 != 0, (flags(index) & 0b111, header.read_u8()?));
             if is_new {
-                self.cache
-                    .insert(slot, lossy(header.counted(width_bytes).filter(|name| name.len() <= MAX_ATOM_BYTES)?));
+                self.atom_cache.insert(
+                    slot,
+                    lossy_string(header.read_length_prefixed(width_bytes).filter(|name| name.len() <= MAX_ATOM_BYTES)?),
+                );
             }
-            self.cache.get(&slot).cloned()
+            self.atom_cache.get(&slot).cloned()
         };
-        (0..count).map(atom).collect()
+        (0..count).map(read_atom).collect()
     }
 }

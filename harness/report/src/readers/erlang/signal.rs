@@ -1,7 +1,7 @@
 //! What one process does to another: messages, links, monitors, exits and spawns.
 
 use super::term::Term::{self, Atom, Integer, List, Missing, Tuple};
-use super::term::listed;
+use super::term::comma_separated;
 
 /// `{37, Flags, From, To}`, with an optional trace token. Since OTP 28 it carries messages to aliases and priority messages.
 const ALTACT_SIG_SEND: i128 = 37;
@@ -10,26 +10,26 @@ const ALTACT_SIG_SEND: i128 = 37;
 const EXIT_FLAG: i128 = 1 << 4;
 
 /// The text of a control message with the term that follows it. One that is not known is shown as it is.
-pub(super) fn text(control: &Term, payload: &Term) -> String {
-    known(control, payload).unwrap_or_else(|| match payload {
+pub(super) fn format_signal(control: &Term, payload: &Term) -> String {
+    format_known_signal(control, payload).unwrap_or_else(|| match payload {
         Missing => format!("signal {control}"),
         _ => format!("signal {control} {payload}"),
     })
 }
 
 /// Most signals have a second number, for their form with a trace token.
-fn known(control: &Term, payload: &Term) -> Option<String> {
+fn format_known_signal(control: &Term, payload: &Term) -> Option<String> {
     let Tuple(fields) = control else { return None };
-    let [Integer(operation), fields @ ..] = &fields[..] else { return None };
+    let [Integer(opcode), fields @ ..] = &fields[..] else { return None };
     // Since OTP 22 the reason of an exit follows the control message.
-    let reason = if (24..=28).contains(operation) { payload } else { fields.last()? };
-    Some(match (*operation, fields) {
-        (2 | 12 | 22 | 23, [_, to, ..]) | (6 | 16, [_, _, to, ..]) => format!("{to} ← {}", message(payload)),
+    let reason = if (24..=28).contains(opcode) { payload } else { fields.last()? };
+    Some(match (*opcode, fields) {
+        (2 | 12 | 22 | 23, [_, to, ..]) | (6 | 16, [_, _, to, ..]) => format!("{to} ← {}", format_message(payload)),
         (ALTACT_SIG_SEND, [Integer(flags), _, to, ..]) if flags & EXIT_FLAG != 0 => {
             format!("Process.exit({to}, {payload})")
         }
         (33 | 34, [_, to, ..]) | (ALTACT_SIG_SEND, [_, _, to, ..]) => {
-            reply(payload).unwrap_or_else(|| format!("{to} ← {}", message(payload)))
+            format_reply(payload).unwrap_or_else(|| format!("{to} ← {}", format_message(payload)))
         }
         (1, [from, to]) => format!("{from} links to {to}"),
         (4, [from, to]) | (35, [_, from, to]) => format!("{from} unlinks from {to}"),
@@ -39,14 +39,14 @@ fn known(control: &Term, payload: &Term) -> Option<String> {
         (19, [from, to, _]) => format!("{from} monitors {to}"),
         (20, [from, to, _]) => format!("{from} demonitors {to}"),
         (21 | 28, [from, to, ..]) => format!("{to} ← DOWN of {from}: {reason}"),
-        (29 | 30, [_, _, _, Tuple(function), ..]) => spawn(function, payload)?,
+        (29 | 30, [_, _, _, Tuple(function), ..]) => format_spawn(function, payload)?,
         (31 | 32, [_, _, _, result, ..]) => format!("→ spawn: {result}"),
         _ => return None,
     })
 }
 
 /// Without what `gen_server` wraps it in.
-fn message(message: &Term) -> String {
+fn format_message(message: &Term) -> String {
     let Tuple(items) = message else { return message.to_string() };
     match &items[..] {
         [Atom(tag), request] if tag == "$gen_cast" => format!("cast {request}"),
@@ -56,18 +56,18 @@ fn message(message: &Term) -> String {
 }
 
 /// The answer to a call, which is tagged `[:alias | ref]`.
-fn reply(message: &Term) -> Option<String> {
+fn format_reply(message: &Term) -> Option<String> {
     let Tuple(items) = message else { return None };
-    let [List(tag, Some(_)), answer] = &items[..] else { return None };
-    matches!(&tag[..], [Atom(tag)] if tag == "alias").then(|| format!("→ {answer}"))
+    let [List(tag, Some(_)), response] = &items[..] else { return None };
+    matches!(&tag[..], [Atom(tag)] if tag == "alias").then(|| format!("→ {response}"))
 }
 
-fn spawn(function: &[Term], arguments: &Term) -> Option<String> {
+fn format_spawn(function: &[Term], arguments: &Term) -> Option<String> {
     let ([module, Atom(name), _arity], List(arguments, _)) = (function, arguments) else { return None };
     Some(match (module, &arguments[..]) {
         (Atom(erpc), [.., module, Atom(name), List(arguments, _)]) if erpc == "erpc" => {
-            format!("rpc {module}.{name}({})", listed(arguments))
+            format!("rpc {module}.{name}({})", comma_separated(arguments))
         }
-        _ => format!("spawn {module}.{name}({})", listed(arguments)),
+        _ => format!("spawn {module}.{name}({})", comma_separated(arguments)),
     })
 }

@@ -20,18 +20,18 @@ pub(super) enum Term {
 impl Display for Term {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         match self {
-            Term::Atom(name) => match (name.strip_prefix("Elixir."), short_node(name)) {
+            Term::Atom(name) => match (name.strip_prefix("Elixir."), short_node_name(name)) {
                 (Some(module), _) => write!(f, "{}", module.escape_debug()),
                 (_, name @ ("nil" | "true" | "false")) => f.write_str(name),
-                (_, name) if is_plain(name) => write!(f, ":{name}"),
+                (_, name) if is_unquoted_atom(name) => write!(f, ":{name}"),
                 (_, name) => write!(f, ":{name:?}"),
             },
             Term::Integer(number) => write!(f, "{number}"),
-            Term::Tuple(items) => write!(f, "{{{}}}", listed(items)),
-            Term::List(items, None) => write!(f, "[{}]", listed(items)),
-            Term::List(items, Some(tail)) => write!(f, "[{} | {tail}]", listed(items)),
+            Term::Tuple(items) => write!(f, "{{{}}}", comma_separated(items)),
+            Term::List(items, None) => write!(f, "[{}]", comma_separated(items)),
+            Term::List(items, Some(tail)) => write!(f, "[{} | {tail}]", comma_separated(items)),
             Term::Map(pairs) => {
-                write!(f, "%{{{}}}", listed(pairs.iter().map(|(key, value)| format!("{key} => {value}"))))
+                write!(f, "%{{{}}}", comma_separated(pairs.iter().map(|(key, value)| format!("{key} => {value}"))))
             }
             Term::Other(text) => f.write_str(text),
             Term::Missing => f.write_str("…"),
@@ -40,18 +40,18 @@ impl Display for Term {
 }
 
 /// With commas between them.
-pub(super) fn listed(items: impl IntoIterator<Item: Display>) -> String {
+pub(super) fn comma_separated(items: impl IntoIterator<Item: Display>) -> String {
     items.into_iter().map(|item| item.to_string()).collect::<Vec<_>>().join(", ")
 }
 
 /// `n1` for `n1@10.0.0.1`, as the rest of a report calls it. `app@10.0.0.1` needs its address to be told from the others.
-pub(super) fn short_node(atom: &str) -> &str {
+pub(super) fn short_node_name(atom: &str) -> &str {
     let Some((name, host)) = atom.split_once('@') else { return atom };
-    let is_own = host.parse::<Ipv4Addr>().is_ok_and(|address| name == format!("n{}", address.octets()[3]));
-    if is_own { name } else { atom }
+    let matches_address = host.parse::<Ipv4Addr>().is_ok_and(|address| name == format!("n{}", address.octets()[3]));
+    if matches_address { name } else { atom }
 }
 
-fn is_plain(name: &str) -> bool {
+fn is_unquoted_atom(name: &str) -> bool {
     name.starts_with(|first: char| first.is_ascii_alphabetic() || first == '_')
-        && name.chars().all(|letter| letter.is_ascii_alphanumeric() || matches!(letter, '_' | '@'))
+        && name.chars().all(|c| c.is_ascii_alphanumeric() || matches!(c, '_' | '@'))
 }

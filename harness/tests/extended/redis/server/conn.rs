@@ -14,7 +14,7 @@ use redis_protocol::resp2::decode::decode_range;
 use nowhere::UnixStream;
 
 /// A Redis that takes longer hangs: the commands that block on purpose are not for a simulation.
-const ANSWERS_WITHIN: Duration = Duration::from_secs(10);
+const IO_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A connection over the server's unix socket.
 #[derive(Debug)]
@@ -25,37 +25,37 @@ pub(crate) struct Conn {
 impl Conn {
     pub(super) fn open(socket: &Path) -> io::Result<Conn> {
         let stream = UnixStream::connect(socket)?;
-        stream.set_read_timeout(Some(ANSWERS_WITHIN))?;
-        stream.set_write_timeout(Some(ANSWERS_WITHIN))?;
+        stream.set_read_timeout(Some(IO_TIMEOUT))?;
+        stream.set_write_timeout(Some(IO_TIMEOUT))?;
         Ok(Conn { stream })
     }
 
-    pub(super) fn answers_ping(&mut self) -> bool {
-        self.command(b"*1\r\n$4\r\nPING\r\n").is_ok_and(|reply| reply == b"+PONG\r\n")
+    pub(super) fn responds_to_ping(&mut self) -> bool {
+        self.send_requests(b"*1\r\n$4\r\nPING\r\n").is_ok_and(|reply| reply == b"+PONG\r\n")
     }
 
     /// Writes one or more whole requests and returns the bytes of as many replies. An `Err` leaves
     /// the connection unusable: which request the next reply belongs to is no longer known.
-    pub(crate) fn command(&mut self, requests: &[u8]) -> io::Result<Vec<u8>> {
-        let expected = count_requests(requests)?;
+    pub(crate) fn send_requests(&mut self, requests: &[u8]) -> io::Result<Vec<u8>> {
+        let expected_replies = count_requests(requests)?;
         self.stream.write_all(requests)?;
         let mut received = Vec::new();
-        let (mut replies, mut decoded) = (0, 0);
+        let (mut reply_count, mut decoded_len) = (0, 0);
         let mut chunk = [0; 4096];
-        while replies < expected {
+        while reply_count < expected_replies {
             match self.stream.read(&mut chunk)? {
                 0 => return Err(io::ErrorKind::UnexpectedEof.into()),
                 length => received.extend_from_slice(&chunk[..length]),
             }
-            while let Some(length) = reply_length(&received[decoded..])? {
-                decoded += length;
-                replies += 1;
+            while let Some(length) = reply_length(&received[decoded_len..])? {
+                decoded_len += length;
+                reply_count += 1;
             }
         }
-        if replies == expected && decoded == received.len() {
+        if reply_count == expected_replies && decoded_len == received.len() {
             return Ok(received);
         }
-        Err(invalid(format!("redis-server sent more than {expected} replies")))
+        Err(invalid_data_error(format!("redis-server sent more than {expected_replies} replies")))
     }
 }
 
@@ -101,19 +101,19 @@ mod nowhere {
 }
 
 fn count_requests(requests: &[u8]) -> io::Result<usize> {
-    let mut left = BytesMut::from(requests);
+    let mut remaining = BytesMut::from(requests);
     let mut count = 0;
-    while take_request(&mut left).map_err(|error| invalid(error.to_string()))?.is_some() {
+    while take_request(&mut remaining).map_err(|error| invalid_data_error(error.to_string()))?.is_some() {
         count += 1;
     }
-    if left.is_empty() { Ok(count) } else { Err(invalid("the last request is not whole".into())) }
+    if remaining.is_empty() { Ok(count) } else { Err(invalid_data_error("the last request is not whole".into())) }
 }
 
 fn reply_length(bytes: &[u8]) -> io::Result<Option<usize>> {
-    let decoded = decode_range(bytes).map_err(|error| invalid(error.to_string()))?;
+    let decoded = decode_range(bytes).map_err(|error| invalid_data_error(error.to_string()))?;
     Ok(decoded.map(|(_, length)| length))
 }
 
-fn invalid(reason: String) -> io::Error {
+fn invalid_data_error(reason: String) -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, reason)
 }

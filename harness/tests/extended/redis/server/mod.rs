@@ -19,11 +19,11 @@ use tempfile::TempDir;
 pub(crate) use conn::Conn;
 
 /// A child that is not up after this long never will be: it takes some 10 ms.
-const STARTS_WITHIN: Duration = Duration::from_secs(10);
-const POLL: Duration = Duration::from_millis(1);
+const STARTUP_TIMEOUT: Duration = Duration::from_secs(10);
+const POLL_INTERVAL: Duration = Duration::from_millis(1);
 
 /// The longest path that a unix socket can have on Linux, its closing zero not counted.
-const SOCKET_PATH_BYTES: usize = 107;
+const MAX_SOCKET_PATH_BYTES: usize = 107;
 
 /// Why there is no server.
 #[derive(Debug, thiserror::Error)]
@@ -57,28 +57,28 @@ type Result<T> = std::result::Result<T, RedisServerError>;
 /// A running or killed server; dropping it ends the process.
 #[derive(Debug)]
 pub(crate) struct RedisServer {
-    folder: PathBuf,
+    dir: PathBuf,
     child: Option<Child>,
     /// Removed when the server is dropped, after the process has ended.
-    temporary: Option<TempDir>,
+    temp_dir: Option<TempDir>,
 }
 
 impl RedisServer {
     /// Starts a server in a temporary folder of its own.
     pub(crate) fn start_temporary() -> Result<RedisServer> {
-        let temporary = tempfile::Builder::new().prefix("netsplit-redis-").tempdir();
-        let temporary = temporary.map_err(|source| RedisServerError::Io { folder: std::env::temp_dir(), source })?;
-        let mut server = RedisServer::start(temporary.path())?;
-        server.temporary = Some(temporary);
+        let temp_dir = tempfile::Builder::new().prefix("netsplit-redis-").tempdir();
+        let temp_dir = temp_dir.map_err(|source| RedisServerError::Io { folder: std::env::temp_dir(), source })?;
+        let mut server = RedisServer::start(temp_dir.path())?;
+        server.temp_dir = Some(temp_dir);
         Ok(server)
     }
 
     /// Starts a server in an existing folder that nobody else uses, from the log that is in it if
     /// there is one. Returns when it answers.
-    pub(crate) fn start(folder: &Path) -> Result<RedisServer> {
-        let io = |source| RedisServerError::Io { folder: folder.to_owned(), source };
-        let folder = fs::canonicalize(folder).map_err(io)?;
-        let mut server = RedisServer { folder, child: None, temporary: None };
+    pub(crate) fn start(dir: &Path) -> Result<RedisServer> {
+        let to_error = |source| RedisServerError::Io { folder: dir.to_owned(), source };
+        let dir = fs::canonicalize(dir).map_err(to_error)?;
+        let mut server = RedisServer { dir, child: None, temp_dir: None };
         server.restart()?;
         Ok(server)
     }
@@ -93,8 +93,8 @@ impl RedisServer {
         let Some(mut child) = self.child.take() else {
             return Ok(());
         };
-        let ended = child.kill().and_then(|()| child.wait());
-        ended.map(drop).map_err(|source| self.io(source))
+        let wait_result = child.kill().and_then(|()| child.wait());
+        wait_result.map(drop).map_err(|source| self.io_error(source))
     }
 
     /// Starts the process again, from its log; nothing if it is running. Returns when it answers.
@@ -102,21 +102,21 @@ impl RedisServer {
         if self.is_running() {
             return Ok(());
         }
-        if self.socket().as_os_str().len() > SOCKET_PATH_BYTES {
-            return Err(self.did_not_start("its path is too long for a unix socket"));
+        if self.socket_path().as_os_str().len() > MAX_SOCKET_PATH_BYTES {
+            return Err(self.startup_error("its path is too long for a unix socket"));
         }
         // The socket of a killed server would answer "refused" until the new one has replaced it.
-        if let Err(error) = fs::remove_file(self.socket())
+        if let Err(error) = fs::remove_file(self.socket_path())
             && error.kind() != io::ErrorKind::NotFound
         {
-            return Err(self.io(error));
+            return Err(self.io_error(error));
         }
         self.child = Some(self.spawn()?);
-        let up = self.wait_until_it_answers();
-        if up.is_err() {
+        let startup_result = self.wait_until_ready();
+        if startup_result.is_err() {
             self.kill()?;
         }
-        up
+        startup_result
     }
 
     /// A new connection; its calls block.
@@ -124,18 +124,18 @@ impl RedisServer {
         if !self.is_running() {
             return Err(RedisServerError::WrongState("redis-server is not running: restart it first"));
         }
-        Conn::open(&self.socket()).map_err(|source| self.io(source))
+        Conn::open(&self.socket_path()).map_err(|source| self.io_error(source))
     }
 
     /// The length of the log in bytes. Redis writes to it before it replies.
     pub(crate) fn aof_len(&self) -> Result<u64> {
-        let length = fs::metadata(self.aof()?).map(|metadata| metadata.len());
-        length.map_err(|source| self.io(source))
+        let length = fs::metadata(self.aof_path()?).map(|metadata| metadata.len());
+        length.map_err(|source| self.io_error(source))
     }
 
     /// The bytes of the log.
     pub(crate) fn read_aof(&self) -> Result<Vec<u8>> {
-        fs::read(self.aof()?).map_err(|source| self.io(source))
+        fs::read(self.aof_path()?).map_err(|source| self.io_error(source))
     }
 
     /// Cuts the log of a killed server back to `length` bytes: what a power loss leaves of it.
@@ -144,91 +144,92 @@ impl RedisServer {
     /// transaction, Redis 7.0 starts with the `MULTI` still open in the file, appends later writes
     /// behind it, and loses those at the restart after the next.
     pub(crate) fn truncate_aof(&mut self, length: u64) -> Result<()> {
-        self.must_be_killed()?;
-        let cut = File::options().write(true).open(self.aof()?).and_then(|log| log.set_len(length));
-        cut.map_err(|source| self.io(source))
+        self.ensure_stopped()?;
+        let truncate_result = File::options().write(true).open(self.aof_path()?).and_then(|log| log.set_len(length));
+        truncate_result.map_err(|source| self.io_error(source))
     }
 
     /// Replaces the log of a killed server.
     pub(crate) fn replace_aof(&mut self, log: &[u8]) -> Result<()> {
-        self.must_be_killed()?;
-        fs::write(self.aof()?, log).map_err(|source| self.io(source))
+        self.ensure_stopped()?;
+        fs::write(self.aof_path()?, log).map_err(|source| self.io_error(source))
     }
 
     /// The incremental part of the log, as the manifest names it: all of it but the (empty) base,
     /// because automatic rewrites are off.
-    fn aof(&self) -> Result<PathBuf> {
-        let parts = self.folder.join("appendonlydir");
-        let manifest = fs::read_to_string(parts.join("appendonly.aof.manifest"));
-        let manifest = manifest.map_err(|source| self.io(source))?;
-        let incremental = manifest.lines().rev().find(|line| line.ends_with(" type i"));
-        let name = incremental.and_then(|line| line.split(' ').nth(1));
-        name.map(|name| parts.join(name))
-            .ok_or_else(|| self.io(io::Error::other("the manifest of the append-only log names no incremental part")))
+    fn aof_path(&self) -> Result<PathBuf> {
+        let aof_dir = self.dir.join("appendonlydir");
+        let manifest = fs::read_to_string(aof_dir.join("appendonly.aof.manifest"));
+        let manifest = manifest.map_err(|source| self.io_error(source))?;
+        let incremental_entry = manifest.lines().rev().find(|line| line.ends_with(" type i"));
+        let name = incremental_entry.and_then(|line| line.split(' ').nth(1));
+        name.map(|name| aof_dir.join(name)).ok_or_else(|| {
+            self.io_error(io::Error::other("the manifest of the append-only log names no incremental part"))
+        })
     }
 
-    fn must_be_killed(&self) -> Result<()> {
+    fn ensure_stopped(&self) -> Result<()> {
         if self.is_running() {
-            let text = "redis-server is running: kill it before its log is changed";
-            return Err(RedisServerError::WrongState(text));
+            let message = "redis-server is running: kill it before its log is changed";
+            return Err(RedisServerError::WrongState(message));
         }
         Ok(())
     }
 
     fn spawn(&self) -> Result<Child> {
-        let log = File::options().create(true).append(true).open(self.log());
-        let log = log.map_err(|source| self.io(source))?;
-        let errors = log.try_clone().map_err(|source| self.io(source))?;
+        let log = File::options().create(true).append(true).open(self.log_path());
+        let log = log.map_err(|source| self.io_error(source))?;
+        let stderr_log = log.try_clone().map_err(|source| self.io_error(source))?;
         let mut command = Command::new("redis-server");
         command
             .args(["--port", "0", "--databases", "1", "--daemonize", "no"])
             .arg("--unixsocket")
-            .arg(self.socket())
+            .arg(self.socket_path())
             .args(["--unixsocketperm", "700", "--loglevel", "warning", "--logfile", ""])
             .args(["--appendonly", "yes", "--appendfsync", "no", "--save", ""])
             .args(["--aof-load-truncated", "yes", "--auto-aof-rewrite-percentage", "0"])
             .arg("--dir")
-            .arg(&self.folder)
+            .arg(&self.dir)
             .stdin(Stdio::null())
             .stdout(log)
-            .stderr(errors);
+            .stderr(stderr_log);
         Engine::between_runs(|| command.spawn()).map_err(|source| match source.kind() {
             io::ErrorKind::NotFound => RedisServerError::NotFound,
-            _ => self.io(source),
+            _ => self.io_error(source),
         })
     }
 
-    fn wait_until_it_answers(&mut self) -> Result<()> {
-        let socket = self.socket();
-        for _ in 0..STARTS_WITHIN.as_millis() / POLL.as_millis() {
-            if Conn::open(&socket).is_ok_and(|mut conn| conn.answers_ping()) {
+    fn wait_until_ready(&mut self) -> Result<()> {
+        let socket = self.socket_path();
+        for _ in 0..STARTUP_TIMEOUT.as_millis() / POLL_INTERVAL.as_millis() {
+            if Conn::open(&socket).is_ok_and(|mut conn| conn.responds_to_ping()) {
                 return Ok(());
             }
-            let ended = self.child.as_mut().map(Child::try_wait).transpose();
-            if let Some(Some(status)) = ended.map_err(|source| self.io(source))? {
-                let said = fs::read_to_string(self.log()).unwrap_or_default();
-                let last = said.lines().next_back().unwrap_or("it said nothing");
-                return Err(self.did_not_start(&format!("{status}: {last}")));
+            let exit_status = self.child.as_mut().map(Child::try_wait).transpose();
+            if let Some(Some(status)) = exit_status.map_err(|source| self.io_error(source))? {
+                let server_log = fs::read_to_string(self.log_path()).unwrap_or_default();
+                let last_line = server_log.lines().next_back().unwrap_or("it said nothing");
+                return Err(self.startup_error(&format!("{status}: {last_line}")));
             }
-            sleep(POLL);
+            sleep(POLL_INTERVAL);
         }
-        Err(self.did_not_start("it does not answer"))
+        Err(self.startup_error("it does not answer"))
     }
 
-    fn socket(&self) -> PathBuf {
-        self.folder.join("redis.sock")
+    fn socket_path(&self) -> PathBuf {
+        self.dir.join("redis.sock")
     }
 
-    fn log(&self) -> PathBuf {
-        self.folder.join("redis.log")
+    fn log_path(&self) -> PathBuf {
+        self.dir.join("redis.log")
     }
 
-    fn io(&self, source: io::Error) -> RedisServerError {
-        RedisServerError::Io { folder: self.folder.clone(), source }
+    fn io_error(&self, source: io::Error) -> RedisServerError {
+        RedisServerError::Io { folder: self.dir.clone(), source }
     }
 
-    fn did_not_start(&self, reason: &str) -> RedisServerError {
-        RedisServerError::DidNotStart { folder: self.folder.clone(), reason: reason.to_owned() }
+    fn startup_error(&self, reason: &str) -> RedisServerError {
+        RedisServerError::DidNotStart { folder: self.dir.clone(), reason: reason.to_owned() }
     }
 }
 
@@ -236,7 +237,7 @@ impl Drop for RedisServer {
     fn drop(&mut self) {
         // Nobody is left to tell; the process is ours and has no other way to end.
         let _ = self.kill();
-        drop(self.temporary.take());
+        drop(self.temp_dir.take());
     }
 }
 

@@ -15,17 +15,17 @@ pub(super) const SITE_BYTES: usize = 8;
 const ZONES: [u64; 3] = [0x20_0000, 0x5554_f000_0000, 0x7fff_9000_0000];
 
 /// Where the second halves are, and the end of both.
-const SLOW: u64 = 0x2000;
+const SLOW_OFFSET: u64 = 0x2000;
 pub(super) const ZONE_BYTES: u64 = 0x3000;
 
 /// How many stubs fit into a zone, and how far they are from one another.
-pub(super) const STUBS: u64 = 36;
+pub(super) const MAX_STUBS_PER_ZONE: u64 = 36;
 const FAST_BYTES: u64 = 224;
 const SLOW_BYTES: u64 = 16;
 
 /// Reading, writing, and closing files.
 #[rustfmt::skip]
-const TRANSFER: [u8; 143] = [
+const TRANSFER_CODE: [u8; 143] = [
     0x49, 0xbb, 0x00, 0x10, 0x00, 0x00, 0x00, 0x50, 0x00, 0x00, // movabs $CODE,%r11
     0x48, 0x83, 0xf8, 0x3f,                         // cmp    $63,%rax
     0x0f, 0x87, 0x86, 0x00, 0x00, 0x00,             // ja     9f
@@ -64,7 +64,7 @@ const TRANSFER: [u8; 143] = [
 
 /// Looking whether something is ready. Who wants to wait if nothing is does so by a stop.
 #[rustfmt::skip]
-const LOOK: [u8; 192] = [
+const POLL_CODE: [u8; 192] = [
     0x49, 0xbb, 0x00, 0x10, 0x00, 0x00, 0x00, 0x50, 0x00, 0x00, // movabs $CODE,%r11
     0x3d, 0xe8, 0x00, 0x00, 0x00,                   // cmp    $232,%eax            epoll_wait
     0x74, 0x14,                                     // je     1f
@@ -111,7 +111,7 @@ const LOOK: [u8; 192] = [
 
 /// What a process and a thread are called.
 #[rustfmt::skip]
-const NUMBERS: [u8; 73] = [
+const GET_ID_CODE: [u8; 73] = [
     0x49, 0xbb, 0x00, 0x10, 0x00, 0x00, 0x00, 0x50, 0x00, 0x00, // movabs $CODE,%r11
     0x49, 0x8b, 0x8b, 0x08, 0xf0, 0xff, 0xff,       // mov    PAGE+8,%rcx          how often the clock was read
     0x49, 0x3b, 0x8b, 0x90, 0x09, 0x00, 0x00,       // cmp    0x990(%r11),%rcx     time passed: others may be next
@@ -131,21 +131,21 @@ const NUMBERS: [u8; 73] = [
 ];
 
 /// The second instruction of the site and two jumps follow: back, and to the second half.
-const SECOND_BYTES: usize = 6;
-const JUMP: u8 = 0xe9;
+const DISPLACED_BYTES: usize = 6;
+const JMP_OPCODE: u8 = 0xe9;
 pub(super) const JUMP_BYTES: usize = 5;
-const NOTHING: u8 = 0x90;
+const NOP: u8 = 0x90;
 
 /// What a stub is for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Purpose {
+pub(super) enum StubKind {
     Transfer,
-    Look,
-    Number,
+    Poll,
+    GetId,
 }
 
 /// What stands after `syscall` at a place that can be changed.
-fn second(code: &[u8]) -> Option<&[u8]> {
+fn displaced_instruction(code: &[u8]) -> Option<&[u8]> {
     match code {
         // A function that does nothing else, and what fills the place up to the next one.
         [0x0f, 0x05, 0xc3, 0x0f, 0x1f, ..] | [0x0f, 0x05, 0xc3, 0x66, 0x2e | 0x66 | 0x0f, ..] => Some(&code[2..3]),
@@ -157,20 +157,20 @@ fn second(code: &[u8]) -> Option<&[u8]> {
 }
 
 /// So far around a place, branches to it are looked for.
-pub(super) const NEAR: u64 = 1024;
+pub(super) const BRANCH_SCAN_BYTES: u64 = 1024;
 
 /// Whether code that begins at `start` branches to what stands after the `syscall` of `site`, as where two calls have one end: such a place
 /// has to stay as it is.
-pub(super) fn has_branch(code: &[u8], start: u64, site: u64) -> bool {
-    let far = |bytes: &[u8]| bytes.first_chunk().map_or(0, |distance| i64::from(i32::from_le_bytes(*distance)));
-    (0..code.len()).any(|at| {
-        let (length, distance) = match code[at..] {
+pub(super) fn has_branch_into_site(code: &[u8], start: u64, site: u64) -> bool {
+    let read_rel32 = |bytes: &[u8]| bytes.first_chunk().map_or(0, |distance| i64::from(i32::from_le_bytes(*distance)));
+    (0..code.len()).any(|offset| {
+        let (length, distance) = match code[offset..] {
             [0xeb | 0x70..=0x7f, distance, ..] => (2, i64::from(distance as i8)),
-            [0x0f, 0x80..=0x8f, ref rest @ ..] => (6, far(rest)),
-            [0xe9, ref rest @ ..] => (5, far(rest)),
+            [0x0f, 0x80..=0x8f, ref rest @ ..] => (6, read_rel32(rest)),
+            [0xe9, ref rest @ ..] => (5, read_rel32(rest)),
             _ => return false,
         };
-        (start + at as u64 + length).wrapping_add_signed(distance) == site + 2
+        (start + offset as u64 + length).wrapping_add_signed(distance) == site + 2
     })
 }
 
@@ -187,9 +187,9 @@ pub(crate) fn is_in_stub(address: u64) -> bool {
 }
 
 /// A jump that stands at `from`.
-fn jump(from: u64, to: u64) -> [u8; JUMP_BYTES] {
+fn encode_jump(from: u64, to: u64) -> [u8; JUMP_BYTES] {
     let [a, b, c, d] = (to.wrapping_sub(from + JUMP_BYTES as u64) as u32).to_le_bytes();
-    [JUMP, a, b, c, d]
+    [JMP_OPCODE, a, b, c, d]
 }
 
 /// A stub, and the jump to it.
@@ -198,45 +198,55 @@ pub(super) struct Stub {
     pub(super) halves: [(u64, Vec<u8>); 2],
     pub(super) jump: [u8; JUMP_BYTES],
     /// Where a thread stands that has called the system from the second half.
-    pub(super) slow_end: u64,
+    pub(super) slow_return_address: u64,
 }
 
 impl Stub {
     /// The one of this number in its zone, for what stands at `site`; `None` if that can't be changed.
-    pub(super) fn new(zone: u64, number: u64, site: u64, before: [u8; SITE_BYTES], purpose: Purpose) -> Option<Stub> {
-        let second = second(&before)?;
-        let (fast, slow) = (zone + number * FAST_BYTES, zone + SLOW + number * SLOW_BYTES);
-        let back = site + 2 + second.len() as u64;
-        let begin = match purpose {
-            Purpose::Transfer => &TRANSFER[..],
-            Purpose::Look => &LOOK,
-            Purpose::Number => &NUMBERS,
+    pub(super) fn new(
+        zone: u64,
+        index: u64,
+        site: u64,
+        original_code: [u8; SITE_BYTES],
+        kind: StubKind,
+    ) -> Option<Stub> {
+        let displaced = displaced_instruction(&original_code)?;
+        let (fast_address, slow_address) = (zone + index * FAST_BYTES, zone + SLOW_OFFSET + index * SLOW_BYTES);
+        let return_address = site + 2 + displaced.len() as u64;
+        let prologue = match kind {
+            StubKind::Transfer => &TRANSFER_CODE[..],
+            StubKind::Poll => &POLL_CODE,
+            StubKind::GetId => &GET_ID_CODE,
         };
-        let mut first = [begin, second].concat();
-        first.extend(vec![NOTHING; SECOND_BYTES - second.len()]);
-        first.extend(jump(fast + first.len() as u64, back));
-        first.extend(jump(fast + first.len() as u64, slow));
-        let mut other = [&before[..2], second].concat();
-        other.extend(jump(slow + other.len() as u64, back));
-        Some(Stub { halves: [(fast, first), (slow, other)], jump: jump(site, fast), slow_end: slow + 2 })
+        let mut fast_code = [prologue, displaced].concat();
+        fast_code.extend(vec![NOP; DISPLACED_BYTES - displaced.len()]);
+        fast_code.extend(encode_jump(fast_address + fast_code.len() as u64, return_address));
+        fast_code.extend(encode_jump(fast_address + fast_code.len() as u64, slow_address));
+        let mut slow_code = [&original_code[..2], displaced].concat();
+        slow_code.extend(encode_jump(slow_address + slow_code.len() as u64, return_address));
+        Some(Stub {
+            halves: [(fast_address, fast_code), (slow_address, slow_code)],
+            jump: encode_jump(site, fast_address),
+            slow_return_address: slow_address + 2,
+        })
     }
 }
 
 /// The start of a filter that lets through what first halves call.
-pub(crate) fn allowed() -> Vec<sock_filter> {
-    let step = |code: u32, jt, jf, k| sock_filter { code: code as u16, jt, jf, k };
+pub(crate) fn stub_filter_prefix() -> Vec<sock_filter> {
+    let instruction = |code: u32, jt, jf, k| sock_filter { code: code as u16, jt, jf, k };
     // The address after the instruction, its lower half first.
-    let load = |place| step(BPF_LD | BPF_W | BPF_ABS, 0, 0, place);
-    let equals = |value, jt, jf| step(BPF_JMP | BPF_JEQ | BPF_K, jt, jf, value);
+    let load = |offset| instruction(BPF_LD | BPF_W | BPF_ABS, 0, 0, offset);
+    let equals = |value, jt, jf| instruction(BPF_JMP | BPF_JEQ | BPF_K, jt, jf, value);
     let mut filter = Vec::new();
     for zone in ZONES {
         filter.extend([
             load(12),
             equals((zone >> 32) as u32, 0, 4),
             load(8),
-            step(BPF_ALU | BPF_AND | BPF_K, 0, 0, !(SLOW as u32 - 1)),
+            instruction(BPF_ALU | BPF_AND | BPF_K, 0, 0, !(SLOW_OFFSET as u32 - 1)),
             equals(zone as u32, 0, 1),
-            step(BPF_RET | BPF_K, 0, 0, SECCOMP_RET_ALLOW),
+            instruction(BPF_RET | BPF_K, 0, 0, SECCOMP_RET_ALLOW),
         ]);
     }
     filter
@@ -247,22 +257,24 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_place_that_other_code_branches_to_is_seen() {
+    fn detects_a_branch_into_a_call_site() {
         let site = 0x1000;
         // nop; je to the place after `syscall`; syscall; cmp
-        let near = [&[NOTHING, 0x74, 0x02, 0x0f, 0x05][..], &[0x48, 0x3d]].concat();
-        assert!(has_branch(&near, site - 3, site));
-        assert!(!has_branch(&near, site - 3, site + 1));
-        let far = jump(site - 900, site + 2);
-        assert!(has_branch(&far, site - 900, site) && !has_branch(&far, site - 901, site));
-        assert!(!has_branch(&[0xe9, 0, 0], site, site));
+        let short_jump = [&[NOP, 0x74, 0x02, 0x0f, 0x05][..], &[0x48, 0x3d]].concat();
+        assert!(has_branch_into_site(&short_jump, site - 3, site));
+        assert!(!has_branch_into_site(&short_jump, site - 3, site + 1));
+        let long_jump = encode_jump(site - 900, site + 2);
+        assert!(
+            has_branch_into_site(&long_jump, site - 900, site) && !has_branch_into_site(&long_jump, site - 901, site)
+        );
+        assert!(!has_branch_into_site(&[0xe9, 0, 0], site, site));
     }
 
     #[test]
-    fn a_stub_gets_no_stub() {
+    fn does_not_patch_calls_inside_a_stub() {
         for zone in ZONES {
             assert_eq!(zone_near(zone + ZONE_BYTES), Some(zone));
-            assert_eq!(zone_near(zone + SLOW), None);
+            assert_eq!(zone_near(zone + SLOW_OFFSET), None);
         }
     }
 }

@@ -15,15 +15,16 @@ use nix::sys::ptrace;
 use syscalls::Sysno as S;
 
 use crate::engine::Engine;
-use crate::engine::calls::{Call, Fault};
+use crate::engine::calls::{Call, CallError};
 use crate::engine::connections::{Connection, State};
 use crate::engine::descriptors::{Descriptor, Kind};
 use crate::engine::direct::code::{
-    JUMP_BYTES, NEAR, Purpose, SITE_BYTES, STUBS, Stub, ZONE_BYTES, has_branch, zone_near,
+    BRANCH_SCAN_BYTES, JUMP_BYTES, MAX_STUBS_PER_ZONE, SITE_BYTES, Stub, StubKind, ZONE_BYTES, has_branch_into_site,
+    zone_near,
 };
-pub(crate) use crate::engine::direct::code::{allowed, is_in_stub};
+pub(crate) use crate::engine::direct::code::{is_in_stub, stub_filter_prefix};
 use crate::engine::memory::Memory;
-use crate::engine::poll::FREE_LOOKS;
+use crate::engine::poll::FREE_EMPTY_POLLS;
 use crate::engine::processor::Registers;
 use crate::engine::start::poke;
 use crate::engine::tasks::{ProcessId, Thread, ThreadId, Wait};
@@ -31,233 +32,259 @@ use crate::error::Error;
 use crate::program::NodeId;
 
 /// Before, a jump costs more than it saves.
-const OFTEN: u32 = 50;
+const PATCH_THRESHOLD: u32 = 50;
 
 /// Descriptors from here on always have a look.
-pub(crate) const DESCRIPTORS: usize = 1024;
+pub(crate) const MAX_DIRECT_FDS: usize = 1024;
 
 /// What reads, what looks whether something is ready, what asks for a number, and what else may be done without a stop.
-pub(crate) const READS: [S; 2] = [S::read, S::readv];
-pub(crate) const LOOKS: [S; 2] = [S::epoll_wait, S::epoll_pwait];
-const NUMBERS: [S; 2] = [S::getpid, S::gettid];
-pub(crate) const OTHERS: [S; 6] = [S::write, S::writev, S::sendto, S::recvfrom, S::sendmsg, S::recvmsg];
+pub(crate) const READ_CALLS: [S; 2] = [S::read, S::readv];
+pub(crate) const POLL_CALLS: [S; 2] = [S::epoll_wait, S::epoll_pwait];
+const GET_ID_CALLS: [S; 2] = [S::getpid, S::gettid];
+pub(crate) const OTHER_TRANSFER_CALLS: [S; 6] = [S::write, S::writev, S::sendto, S::recvfrom, S::sendmsg, S::recvmsg];
 
 /// The places in a program's code that call for reading and writing.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Sites {
+pub(crate) struct CallSites {
     /// How often each has called; those that were changed are not among them.
-    calls: BTreeMap<u64, u32>,
+    call_counts: BTreeMap<u64, u32>,
     /// What stood at those that were changed, and the jump that stands there now.
-    changed: BTreeMap<u64, ([u8; SITE_BYTES], [u8; JUMP_BYTES])>,
+    patched: BTreeMap<u64, ([u8; SITE_BYTES], [u8; JUMP_BYTES])>,
     /// The numbers of all stubs, by what they stand for.
-    numbers: BTreeMap<u64, u64>,
+    stub_indexes: BTreeMap<u64, u64>,
     /// How many there are where; the most where there can't be any.
-    stubs: BTreeMap<u64, u64>,
+    stub_counts: BTreeMap<u64, u64>,
 }
 
 /// What a node's programs may do without a stop.
 #[derive(Debug, Default)]
-pub(crate) struct Grant {
+pub(crate) struct DirectCallBudget {
     /// So many calls, when the thread went on that runs.
     calls: u64,
     /// Whose descriptors the node's page shows.
-    shown: Option<ProcessId>,
+    published_process: Option<ProcessId>,
 }
 
 impl Engine {
-    /// A thread goes on: says to its program how many calls need no stop. The next one after `most` has to be seen.
-    pub(crate) fn grant(&mut self, id: ThreadId, most: u32, until: Duration) {
-        let (node, of) = (self.tasks.threads[&id].node, self.tasks.threads[&id].process);
-        let process = self.tasks.processes.get_mut(&of).expect("a live thread has a live process");
-        if process.sites.changed.is_empty() {
+    /// A thread goes on: says to its program how many calls need no stop. The next one after `max_calls` has to be
+    /// seen.
+    pub(crate) fn grant_direct_calls(&mut self, id: ThreadId, max_calls: u32, until: Duration) {
+        let (node, process_id) = (self.tasks.threads[&id].node, self.tasks.threads[&id].process);
+        let process = self.tasks.processes.get_mut(&process_id).expect("a live thread has a live process");
+        if process.sites.patched.is_empty() {
             return;
         }
-        let at = &mut self.nodes[node.0];
-        let is_free = at.interleaving.is_none() && process.filters.is_empty() && self.sockets.broken.is_empty();
-        if process.descriptors.take_changed() || at.direct.shown != Some(of) {
-            at.direct.shown = Some(of);
-            let mut bits = [[0_u64; DESCRIPTORS / 64]; 3];
-            for (&number, known) in process.descriptors.iter().filter(|(_, known)| known.direct) {
-                let (Ok(number), is_file) = (usize::try_from(number), known.kind == Kind::File) else { continue };
-                if number < DESCRIPTORS {
-                    bits[0][number / 64] |= 1 << (number % 64);
-                    bits[1][number / 64] |= u64::from(!is_file) << (number % 64);
-                    bits[2][number / 64] |= u64::from(is_file && known.copy.is_none()) << (number % 64);
+        let node_state = &mut self.nodes[node.0];
+        let allows_direct_calls =
+            node_state.interleaving.is_none() && process.filters.is_empty() && self.sockets.reset_on_accept.is_empty();
+        if process.descriptors.take_changed() || node_state.direct_budget.published_process != Some(process_id) {
+            node_state.direct_budget.published_process = Some(process_id);
+            let mut bitmaps = [[0_u64; MAX_DIRECT_FDS / 64]; 3];
+            for (&fd, descriptor) in process.descriptors.iter().filter(|(_, descriptor)| descriptor.allows_direct) {
+                let (Ok(fd), is_file) = (usize::try_from(fd), descriptor.kind == Kind::File) else { continue };
+                if fd < MAX_DIRECT_FDS {
+                    bitmaps[0][fd / 64] |= 1 << (fd % 64);
+                    bitmaps[1][fd / 64] |= u64::from(!is_file) << (fd % 64);
+                    bitmaps[2][fd / 64] |= u64::from(is_file && descriptor.copy.is_none()) << (fd % 64);
                 }
             }
-            at.clock.show_direct(&bits);
+            node_state.clock.publish_direct_fds(&bitmaps);
         }
-        at.direct.calls = if is_free { u64::from(most) } else { 0 };
-        let looks = FREE_LOOKS.saturating_sub(self.tasks.threads[&id].empty_looks);
-        at.clock.show_numbers(self.tasks.threads[&id].number, process.number);
-        at.clock.grant(at.direct.calls, looks, self.sockets.loopback.is_busy(node), until);
+        node_state.direct_budget.calls = if allows_direct_calls { u64::from(max_calls) } else { 0 };
+        let empty_polls_left = FREE_EMPTY_POLLS.saturating_sub(self.tasks.threads[&id].empty_polls);
+        node_state.clock.publish_ids(self.tasks.threads[&id].virtual_tid, process.virtual_pid);
+        node_state.clock.grant_direct_calls(
+            node_state.direct_budget.calls,
+            empty_polls_left,
+            self.sockets.loopback.is_busy(node),
+            until,
+        );
     }
 
     /// How many calls a thread made without a stop since it went on.
-    pub(crate) fn take_direct(&mut self, id: ThreadId) -> u32 {
+    pub(crate) fn take_direct_call_count(&mut self, id: ThreadId) -> u32 {
         let Thread { node, process, .. } = self.tasks.threads[&id];
-        let at = &mut self.nodes[node.0];
-        let granted = std::mem::take(&mut at.direct.calls);
+        let node_state = &mut self.nodes[node.0];
+        let granted = std::mem::take(&mut node_state.direct_budget.calls);
         if granted == 0 {
             return 0;
         }
-        if let Some(closed) = at.clock.take_closed() {
-            self.tasks.processes.get_mut(&process).map(|process| process.descriptors.remove(&closed));
+        if let Some(closed_fd) = node_state.clock.take_closed_fd() {
+            self.tasks.processes.get_mut(&process).map(|process| process.descriptors.remove(&closed_fd));
         }
-        let (left, looks) = at.clock.take_grant();
+        let (calls_left, empty_polls_left) = node_state.clock.take_grant();
         let thread = self.thread(id);
-        if looks != FREE_LOOKS.saturating_sub(thread.empty_looks) {
-            thread.empty_looks = FREE_LOOKS - looks;
+        if empty_polls_left != FREE_EMPTY_POLLS.saturating_sub(thread.empty_polls) {
+            thread.empty_polls = FREE_EMPTY_POLLS - empty_polls_left;
         }
-        (granted - left) as u32
+        (granted - calls_left) as u32
     }
 
     /// Whether a call closes a file of which nothing is to be remembered.
-    pub(crate) fn closes_direct(&self, call: &Call) -> bool {
-        let known = self.tasks.processes[&call.process].descriptors.get(&call.int(0));
+    pub(crate) fn can_close_directly(&self, call: &Call) -> bool {
+        let descriptor = self.tasks.processes[&call.process].descriptors.get(&call.int_arg(0));
         call.number == S::close
-            && known.is_some_and(|known| known.direct && known.kind == Kind::File && known.copy.is_none())
+            && descriptor.is_some_and(|descriptor| {
+                descriptor.allows_direct && descriptor.kind == Kind::File && descriptor.copy.is_none()
+            })
     }
 
     /// The kernel makes this call as the program asked, or the answer is always the same. If that is so each time with this descriptor, no
     /// look is needed, and where a place in the code calls often, it gets a jump. Says with which registers the call goes on then.
-    pub(crate) fn needs_no_look(&mut self, call: &Call, closes: bool) -> Result<Option<Registers>, Error> {
-        let is_looked_at = self.always_looks || self.nodes[call.node.0].interleaving.is_some();
-        if is_looked_at || !closes && !self.is_alone(call) {
+    pub(crate) fn try_make_direct(&mut self, call: &Call, is_direct_close: bool) -> Result<Option<Registers>, Error> {
+        let must_trap = self.direct_calls_disabled || self.nodes[call.node.0].interleaving.is_some();
+        if must_trap || !is_direct_close && !self.mark_direct_if_eligible(call) {
             return Ok(None);
         }
         let process = self.process(call);
         let site = call.entry.rip - 2;
-        let calls = process.sites.calls.entry(site).or_default();
-        *calls += 1;
-        if *calls != OFTEN {
+        let call_count = process.sites.call_counts.entry(site).or_default();
+        *call_count += 1;
+        if *call_count != PATCH_THRESHOLD {
             return Ok(None);
         }
-        match self.change_site(call, site) {
-            Err(Fault::End(error)) => Err(error),
-            changed => Ok(changed.unwrap_or_default()),
+        match self.patch_call_site(call, site) {
+            Err(CallError::Fatal(error)) => Err(error),
+            result => Ok(result.unwrap_or_default()),
         }
     }
 
     /// Whether a call may be made without a look with this descriptor from now on, or always.
-    fn is_alone(&mut self, call: &Call) -> bool {
-        if NUMBERS.contains(&call.number) {
+    fn mark_direct_if_eligible(&mut self, call: &Call) -> bool {
+        if GET_ID_CALLS.contains(&call.number) {
             return true;
         }
-        if ![&READS[..], &LOOKS, &OTHERS].into_iter().flatten().any(|call_alone| *call_alone == call.number) {
+        if ![&READ_CALLS[..], &POLL_CALLS, &OTHER_TRANSFER_CALLS]
+            .into_iter()
+            .flatten()
+            .any(|eligible_call| *eligible_call == call.number)
+        {
             return false;
         }
-        let Some(known) = self.tasks.processes[&call.process].descriptors.get(&call.int(0)) else { return false };
-        let is_direct = self.is_direct(known, call.number);
+        let Some(descriptor) = self.tasks.processes[&call.process].descriptors.get(&call.int_arg(0)) else {
+            return false;
+        };
+        let is_direct = self.is_direct_eligible(descriptor, call.number);
         if is_direct
-            && !known.direct
-            && let Some(known) = self.process(call).descriptors.get_mut(&call.int(0))
+            && !descriptor.allows_direct
+            && let Some(descriptor) = self.process(call).descriptors.get_mut(&call.int_arg(0))
         {
-            known.direct = true;
+            descriptor.allows_direct = true;
         }
         is_direct
     }
 
-    fn is_direct(&self, known: &Descriptor, call: S) -> bool {
+    fn is_direct_eligible(&self, descriptor: &Descriptor, call: S) -> bool {
         let is_plain = |connection: &Connection| {
-            connection.state == State::Open && connection.error.is_none() && !connection.stays
+            connection.state == State::Open && connection.error.is_none() && !connection.is_loopback
         };
-        match known.kind {
-            Kind::File => READS.contains(&call),
-            Kind::Other => LOOKS.contains(&call),
-            Kind::Pipe => known.nonblocking,
-            Kind::Socket => known.nonblocking && self.sockets.connection(known.inode).is_some_and(is_plain),
+        match descriptor.kind {
+            Kind::File => READ_CALLS.contains(&call),
+            Kind::Other => POLL_CALLS.contains(&call),
+            Kind::Pipe => descriptor.nonblocking,
+            Kind::Socket => descriptor.nonblocking && self.sockets.connection(descriptor.inode).is_some_and(is_plain),
             _ => false,
         }
     }
 
     /// What is read from this socket next has to be seen.
-    pub(crate) fn needs_look(&mut self, inode: u64) {
+    pub(crate) fn disable_direct_calls(&mut self, inode: u64) {
         for process in self.tasks.processes.values_mut() {
-            let direct = process.descriptors.iter().any(|(_, known)| known.direct && known.inode == inode);
-            if direct {
-                let same = process.descriptors.values_mut().filter(|known| known.inode == inode);
-                same.for_each(|known| known.direct = false);
+            let has_direct_fd =
+                process.descriptors.iter().any(|(_, descriptor)| descriptor.allows_direct && descriptor.inode == inode);
+            if has_direct_fd {
+                let duplicates = process.descriptors.values_mut().filter(|descriptor| descriptor.inode == inode);
+                duplicates.for_each(|descriptor| descriptor.allows_direct = false);
             }
         }
     }
 
-    fn change_site(&mut self, call: &Call, site: u64) -> Result<Option<Registers>, Fault> {
-        let (Some(zone), Ok(before)) = (zone_near(site), Memory(call.tid).read::<SITE_BYTES>(site)) else {
+    fn patch_call_site(&mut self, call: &Call, site: u64) -> Result<Option<Registers>, CallError> {
+        let (Some(zone), Ok(original_code)) = (zone_near(site), Memory(call.tid).read::<SITE_BYTES>(site)) else {
             return Ok(None);
         };
         let sites = &self.tasks.processes[&call.process].sites;
-        let (made, known) = (sites.numbers.get(&site).copied(), sites.stubs.get(&zone).copied());
-        let purpose = match call.number {
-            S::epoll_wait | S::epoll_pwait => Purpose::Look,
-            S::getpid | S::gettid => Purpose::Number,
-            _ => Purpose::Transfer,
+        let (existing_index, zone_stub_count) =
+            (sites.stub_indexes.get(&site).copied(), sites.stub_counts.get(&zone).copied());
+        let stub_kind = match call.number {
+            S::epoll_wait | S::epoll_pwait => StubKind::Poll,
+            S::getpid | S::gettid => StubKind::GetId,
+            _ => StubKind::Transfer,
         };
-        let Some(stub) = Stub::new(zone, made.or(known).unwrap_or_default(), site, before, purpose) else {
+        let Some(stub) =
+            Stub::new(zone, existing_index.or(zone_stub_count).unwrap_or_default(), site, original_code, stub_kind)
+        else {
             return Ok(None);
         };
-        let around = Memory(call.tid).bytes(site - NEAR, 2 * NEAR as usize);
-        if around.map_or(true, |code| has_branch(&code, site - NEAR, site)) {
+        let nearby_code = Memory(call.tid).read_bytes(site - BRANCH_SCAN_BYTES, 2 * BRANCH_SCAN_BYTES as usize);
+        if nearby_code.map_or(true, |code| has_branch_into_site(&code, site - BRANCH_SCAN_BYTES, site)) {
             return Ok(None);
         }
-        let borrows = |wait: &Option<Wait>| matches!(wait, Some(Wait::Borrower(to)) if *to == call.process);
-        if self.tasks.threads.values().any(|thread| borrows(&thread.wait)) || self.others_stand_at(call, site) {
+        let is_vfork_parent =
+            |wait: &Option<Wait>| matches!(wait, Some(Wait::VforkChild(child)) if *child == call.process);
+        if self.tasks.threads.values().any(|thread| is_vfork_parent(&thread.wait))
+            || self.is_other_thread_in_site(call, site)
+        {
             // Later, maybe.
-            self.process(call).sites.calls.remove(&site);
+            self.process(call).sites.call_counts.remove(&site);
             return Ok(None);
         }
-        let count = match known {
+        let count = match zone_stub_count {
             Some(count) => count,
-            None => self.make_zone(call, zone)?,
+            None => self.map_zone(call, zone)?,
         };
-        if made.is_none() && count >= STUBS {
+        if existing_index.is_none() && count >= MAX_STUBS_PER_ZONE {
             return Ok(None);
         }
         // One that was made before may have a thread in it.
-        let halves = stub.halves.iter().filter(|_| made.is_none()).map(|(address, half)| (*address, &half[..]));
+        let halves =
+            stub.halves.iter().filter(|_| existing_index.is_none()).map(|(address, half)| (*address, &half[..]));
         for (address, bytes) in halves.chain([(site, &stub.jump[..])]) {
-            let trouble = |error: Errno| Fault::End(Error::system("patching a system call in a program's code")(error));
-            poke(call.tid, address, bytes).map_err(trouble)?;
+            let map_error =
+                |error: Errno| CallError::Fatal(Error::system("patching a system call in a program's code")(error));
+            poke(call.tid, address, bytes).map_err(map_error)?;
         }
         let sites = &mut self.process(call).sites;
-        if made.is_none() {
-            sites.stubs.insert(zone, count + 1);
-            sites.numbers.insert(site, count);
+        if existing_index.is_none() {
+            sites.stub_counts.insert(zone, count + 1);
+            sites.stub_indexes.insert(site, count);
         }
-        sites.changed.insert(site, (before, stub.jump));
+        sites.patched.insert(site, (original_code, stub.jump));
         // The call goes on from the stub.
-        Ok(Some(Registers { rip: stub.slow_end, ..call.entry }))
+        Ok(Some(Registers { rip: stub.slow_return_address, ..call.entry }))
     }
 
     /// Whether another thread is in the middle of what a jump would replace.
-    fn others_stand_at(&self, call: &Call, site: u64) -> bool {
-        let middle = site + 1..site + SITE_BYTES as u64;
+    fn is_other_thread_in_site(&self, call: &Call, site: u64) -> bool {
+        let patched_range = site + 1..site + SITE_BYTES as u64;
         let mut others =
             self.tasks.threads.iter().filter(|&(&id, other)| other.process == call.process && id != call.thread);
-        others.any(|(_, other)| ptrace::getregs(other.tid).is_ok_and(|registers| middle.contains(&registers.rip)))
+        others
+            .any(|(_, other)| ptrace::getregs(other.tid).is_ok_and(|registers| patched_range.contains(&registers.rip)))
     }
 
     /// Makes room for stubs, and says how many there are. Where something else is there already, there can't be any.
-    fn make_zone(&mut self, call: &Call, zone: u64) -> Result<u64, Fault> {
-        let access = (libc::PROT_READ | libc::PROT_EXEC) as u64;
+    fn map_zone(&mut self, call: &Call, zone: u64) -> Result<u64, CallError> {
+        let prot = (libc::PROT_READ | libc::PROT_EXEC) as u64;
         let flags = (libc::MAP_PRIVATE | libc::MAP_ANONYMOUS | libc::MAP_FIXED_NOREPLACE) as u64;
-        let made = self.call_first(call, libc::SYS_mmap as u64, [zone, ZONE_BYTES, access, flags, u64::MAX, 0])?;
-        let number = if made as u64 == zone { 0 } else { STUBS };
-        self.process(call).sites.stubs.insert(zone, number);
-        Ok(number)
+        let mapped_address =
+            self.inject_syscall(call, libc::SYS_mmap as u64, [zone, ZONE_BYTES, prot, flags, u64::MAX, 0])?;
+        let stub_count = if mapped_address as u64 == zone { 0 } else { MAX_STUBS_PER_ZONE };
+        self.process(call).sites.stub_counts.insert(zone, stub_count);
+        Ok(stub_count)
     }
 
     /// Gives the programs of a node their code back. Who is in a stub comes out of it as always.
     pub(crate) fn restore_sites(&mut self, node: NodeId) -> Result<(), Error> {
         for (&id, process) in self.tasks.processes.iter_mut().filter(|(_, process)| process.node == node) {
             let Some(thread) = self.tasks.threads.values().find(|thread| thread.process == id) else { continue };
-            process.sites.calls.clear();
-            for (site, (before, jump)) in std::mem::take(&mut process.sites.changed) {
+            process.sites.call_counts.clear();
+            for (site, (original_code, jump)) in std::mem::take(&mut process.sites.patched) {
                 // A library may have gone since, and another be there.
                 if Memory(thread.tid).read(site) != Ok(jump) {
                     continue;
                 }
-                match poke(thread.tid, site, &before) {
+                match poke(thread.tid, site, &original_code) {
                     // The code is gone, or the process is.
                     Ok(()) | Err(Errno::EIO | Errno::EFAULT | Errno::ESRCH) => {}
                     Err(error) => return Err(Error::system("restoring a program's code")(error)),

@@ -19,60 +19,61 @@ impl Engine {
     /// Says how many bytes are gone.
     pub fn lose_power(&mut self, node: NodeId, torn_permille: u16) -> Result<u64, Error> {
         self.kill(node)?;
-        self.sockets.lose(node);
+        self.sockets.power_off_node(node);
         let now = self.time.now();
         let node = &mut self.nodes[node.0];
-        node.clock.restart(&mut node.random);
+        node.clock.reboot(&mut node.rng);
         node.ipc = Ipc::default();
         let volumes = node.volumes();
-        let names = node.disk.names.restore(&volumes, torn_permille, now);
-        let mut gone = names.map_err(Error::system("rolling back unsynced directory changes"))?;
+        let names = node.disk.journal.roll_back(&volumes, torn_permille, now);
+        let mut lost_bytes = names.map_err(Error::system("rolling back unsynced directory changes"))?;
         let mut files = std::mem::take(&mut node.disk.files);
-        for (path, found) in node.files()? {
-            if let Some(content) = files.remove(&found.ino()) {
-                let restored = content.restore(&path, found.len(), torn_permille, now);
-                gone += restored.map_err(Error::system("truncating a file"))?;
+        for (path, metadata) in node.list_files()? {
+            if let Some(content) = files.remove(&metadata.ino()) {
+                let restored = content.roll_back(&path, metadata.len(), torn_permille, now);
+                lost_bytes += restored.map_err(Error::system("truncating a file"))?;
             }
         }
         for layer in node.files.private_layers(MountKind::Memory) {
-            empty(layer, None).map_err(Error::system("emptying an in-memory directory"))?;
+            clear_dir(layer, None).map_err(Error::system("emptying an in-memory directory"))?;
         }
         node.files.reattach(MountKind::Memory);
-        Ok(gone)
+        Ok(lost_bytes)
     }
 
     /// A node gets a new disk: nothing of its folder is left, but the file `log`. All that runs on it is killed, and nobody is notified. Says
     /// how many bytes are gone.
     pub fn replace_disk(&mut self, node: NodeId) -> Result<u64, Error> {
-        let unsynced = self.lose_power(node, 0)?;
+        let unsynced_bytes = self.lose_power(node, 0)?;
         let node = &mut self.nodes[node.0];
-        let gone: u64 = node.files()?.iter().map(|(_, found)| found.len()).sum();
+        let erased_bytes: u64 = node.list_files()?.iter().map(|(_, metadata)| metadata.len()).sum();
         for volume in node.volumes() {
-            empty(&volume, Some(node.log_inode)).map_err(Error::system("emptying a node's directory"))?;
+            clear_dir(&volume, Some(node.log_inode)).map_err(Error::system("emptying a node's directory"))?;
         }
         for kind in ON_DISK {
             node.files.reattach(kind);
         }
-        Ok(unsynced + gone)
+        Ok(unsynced_bytes + erased_bytes)
     }
 
     /// Flips one bit of what a node's files hold, at this thousandth of all their bytes but those of the file `log`; `false` if they hold
     /// nothing.
     pub fn flip_bit(&mut self, node: NodeId, at_permille: u16, bit: u8) -> Result<bool, Error> {
         let node = &self.nodes[node.0];
-        let mut files = node.files()?;
+        let mut files = node.list_files()?;
         // Temporary files and Python's bytecode cache are not the server's data.
-        let is_temporary = |path: &Path| node.files.private_layers(MountKind::Temporary).any(|it| path.starts_with(it));
+        let is_temporary =
+            |path: &Path| node.files.private_layers(MountKind::Temporary).any(|layer| path.starts_with(layer));
         let is_cache = |path: &Path| path.parent().is_some_and(|directory| directory.ends_with("__pycache__"));
-        files.retain(|(path, _)| path.starts_with(&node.folder) || !is_temporary(path) && !is_cache(path));
-        files.sort_by(|(one, _), (other, _)| one.cmp(other));
-        let total: u64 = files.iter().map(|(_, found)| found.len()).sum();
-        let mut at = total * u64::from(at_permille.min(999)) / 1000;
-        for (path, found) in files {
-            if at < found.len() {
-                return flip(&path, at, bit).map(|()| true).map_err(Error::system("changing a file"));
+        files.retain(|(path, _)| path.starts_with(&node.dir) || !is_temporary(path) && !is_cache(path));
+        files.sort_by(|(left, _), (right, _)| left.cmp(right));
+        let total_bytes: u64 = files.iter().map(|(_, metadata)| metadata.len()).sum();
+        let mut offset = total_bytes * u64::from(at_permille.min(999)) / 1000;
+        for (path, metadata) in files {
+            if offset < metadata.len() {
+                return flip_file_bit(&path, offset, bit).map(|()| true).map_err(Error::system("changing a file"));
             }
-            at -= found.len();
+            offset -= metadata.len();
         }
         Ok(false)
     }
@@ -80,21 +81,21 @@ impl Engine {
 
 impl Node {
     /// All files on its disk but the one that the engine lets programs write their errors to.
-    pub(crate) fn files(&self) -> Result<Vec<(PathBuf, Metadata)>, Error> {
-        let mut found = Vec::new();
+    pub(crate) fn list_files(&self) -> Result<Vec<(PathBuf, Metadata)>, Error> {
+        let mut files = Vec::new();
         for volume in self.volumes() {
-            found.extend(files_below(&volume).map_err(Error::system("reading a node's directory"))?);
+            files.extend(list_files_recursively(&volume).map_err(Error::system("reading a node's directory"))?);
         }
-        found.retain(|(_, about)| about.ino() != self.log_inode);
-        Ok(found)
+        files.retain(|(_, metadata)| metadata.ino() != self.log_inode);
+        Ok(files)
     }
 }
 
 /// Removes all that is in a folder, but the file with this inode.
-fn empty(folder: &Path, but: Option<u64>) -> io::Result<()> {
-    for entry in fs::read_dir(folder)? {
+fn clear_dir(dir: &Path, keep_inode: Option<u64>) -> io::Result<()> {
+    for entry in fs::read_dir(dir)? {
         let entry = entry?;
-        if but == Some(entry.metadata()?.ino()) {
+        if keep_inode == Some(entry.metadata()?.ino()) {
             continue;
         }
         if entry.file_type()?.is_dir() { fs::remove_dir_all(entry.path())? } else { fs::remove_file(entry.path())? }
@@ -102,24 +103,24 @@ fn empty(folder: &Path, but: Option<u64>) -> io::Result<()> {
     Ok(())
 }
 
-fn flip(path: &Path, at: u64, bit: u8) -> io::Result<()> {
+fn flip_file_bit(path: &Path, offset: u64, bit: u8) -> io::Result<()> {
     let file = OpenOptions::new().read(true).write(true).open(path)?;
     let mut byte = [0];
-    file.read_exact_at(&mut byte, at)?;
-    file.write_all_at(&[byte[0] ^ 1 << (bit % 8)], at)
+    file.read_exact_at(&mut byte, offset)?;
+    file.write_all_at(&[byte[0] ^ 1 << (bit % 8)], offset)
 }
 
 /// All files in a folder and in those below it.
-fn files_below(folder: &Path) -> io::Result<Vec<(PathBuf, Metadata)>> {
-    let mut found = Vec::new();
-    for entry in fs::read_dir(folder)? {
+fn list_files_recursively(dir: &Path) -> io::Result<Vec<(PathBuf, Metadata)>> {
+    let mut files = Vec::new();
+    for entry in fs::read_dir(dir)? {
         let entry = entry?;
-        let about = entry.metadata()?;
-        if about.is_dir() {
-            found.extend(files_below(&entry.path())?);
-        } else if about.is_file() {
-            found.push((entry.path(), about));
+        let metadata = entry.metadata()?;
+        if metadata.is_dir() {
+            files.extend(list_files_recursively(&entry.path())?);
+        } else if metadata.is_file() {
+            files.push((entry.path(), metadata));
         }
     }
-    Ok(found)
+    Ok(files)
 }

@@ -11,13 +11,13 @@ use nix::libc;
 use nix::unistd::{Whence, lseek};
 
 use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, Fault};
+use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::descriptors::Kind;
-use crate::engine::disk::content::{Content, PAGE, pages, read_at};
+use crate::engine::disk::content::{DurableContent, PAGE, page_range, read_at};
 use crate::error::Error;
 
 /// More of a file is not copied: what programs change in their memory of such a file survives a loss of power.
-const MOST_BYTES: u64 = 256 << 20;
+const MAX_SNAPSHOT_BYTES: u64 = 256 << 20;
 
 /// What the pages of a file held that are no holes.
 #[derive(Debug, Default)]
@@ -25,19 +25,19 @@ pub(super) struct Snapshot(BTreeMap<u64, Vec<u8>>);
 
 impl Snapshot {
     /// `None` if that would be too much.
-    pub(super) fn of(file: &File) -> io::Result<Option<Snapshot>> {
-        let data = data(file, u64::MAX)?;
-        if data.iter().map(|part| part.end - part.start).sum::<u64>() > MOST_BYTES / PAGE {
+    pub(super) fn from_file(file: &File) -> io::Result<Option<Snapshot>> {
+        let ranges = data_ranges(file, u64::MAX)?;
+        if ranges.iter().map(|part| part.end - part.start).sum::<u64>() > MAX_SNAPSHOT_BYTES / PAGE {
             return Ok(None);
         }
         let mut snapshot = Snapshot::default();
-        for part in data {
-            snapshot.renew(file, part)?;
+        for part in ranges {
+            snapshot.refresh(file, part)?;
         }
         Ok(Some(snapshot))
     }
 
-    pub(super) fn renew(&mut self, file: &File, pages: Range<u64>) -> io::Result<()> {
+    pub(super) fn refresh(&mut self, file: &File, pages: Range<u64>) -> io::Result<()> {
         for page in pages {
             let mut bytes = vec![0; PAGE as usize];
             read_at(file, &mut bytes, page * PAGE)?;
@@ -47,16 +47,16 @@ impl Snapshot {
     }
 
     /// What the page held, from its beginning.
-    pub(super) fn copy_to(&self, page: u64, held: &mut [u8]) {
-        if let Some(known) = self.0.get(&page) {
-            held.copy_from_slice(&known[..held.len()]);
+    pub(super) fn copy_to(&self, page: u64, buffer: &mut [u8]) {
+        if let Some(saved_page) = self.0.get(&page) {
+            buffer.copy_from_slice(&saved_page[..buffer.len()]);
         }
     }
 
     /// The pages below `end` that hold something else now.
-    pub(super) fn changed(&self, file: &File, end: u64) -> io::Result<Vec<u64>> {
+    pub(super) fn changed_pages(&self, file: &File, end: u64) -> io::Result<Vec<u64>> {
         let (mut changed, mut bytes, zeros) = (Vec::new(), vec![0; PAGE as usize], vec![0; PAGE as usize]);
-        for page in data(file, end)?.into_iter().flatten() {
+        for page in data_ranges(file, end)?.into_iter().flatten() {
             let count = (end - page * PAGE).min(PAGE) as usize;
             read_at(file, &mut bytes[..count], page * PAGE)?;
             if self.0.get(&page).unwrap_or(&zeros)[..count] != bytes[..count] {
@@ -68,75 +68,76 @@ impl Snapshot {
 }
 
 /// The pages of a file below `end` that are no holes.
-fn data(file: &File, end: u64) -> io::Result<Vec<Range<u64>>> {
-    let (mut found, mut at) = (Vec::new(), 0);
+fn data_ranges(file: &File, end: u64) -> io::Result<Vec<Range<u64>>> {
+    let (mut ranges, mut offset) = (Vec::new(), 0);
     let end = end.min(file.metadata()?.len());
-    while at < end {
-        let start = match lseek(file, at as i64, Whence::SeekData) {
+    while offset < end {
+        let start = match lseek(file, offset as i64, Whence::SeekData) {
             Ok(start) => start as u64,
             // only a hole is left
             Err(Errno::ENXIO) => break,
             Err(error) => return Err(error.into()),
         };
-        at = lseek(file, start as i64, Whence::SeekHole)? as u64;
-        found.push(pages(&(start..at.min(end))));
+        offset = lseek(file, start as i64, Whence::SeekHole)? as u64;
+        ranges.push(page_range(&(start..offset.min(end))));
     }
-    Ok(found.into_iter().filter(|part| !part.is_empty()).collect())
+    Ok(ranges.into_iter().filter(|part| !part.is_empty()).collect())
 }
 
 impl Engine {
     /// A program will have a file in its memory, and can change it there.
-    pub(crate) fn handle_map(&mut self, call: &Call) -> Result<Action, Fault> {
-        let number = call.int(4);
-        let descriptor = self.descriptor(call, number)?;
-        let path = PathBuf::from(format!("/proc/{}/fd/{number}", call.tid));
+    pub(crate) fn handle_mmap(&mut self, call: &Call) -> Result<Action, CallError> {
+        let fd = call.int_arg(4);
+        let descriptor = self.descriptor(call, fd)?;
+        let path = PathBuf::from(format!("/proc/{}/fd/{fd}", call.tid));
         if descriptor.kind != Kind::File || descriptor.inode == self.node(call).log_inode {
             return Ok(Action::Kernel);
         }
-        let known = self.node(call).disk.files.entry(descriptor.inode).or_insert_with(|| Content::durable(u64::MAX));
-        if known.snapshot.is_none() {
-            let snapshot = File::open(path).and_then(|file| Snapshot::of(&file));
-            known.snapshot = snapshot.map_err(Error::system("reading a memory-mapped file"))?;
+        let content =
+            self.node(call).disk.files.entry(descriptor.inode).or_insert_with(|| DurableContent::durable(u64::MAX));
+        if content.snapshot.is_none() {
+            let snapshot = File::open(path).and_then(|file| Snapshot::from_file(&file));
+            content.snapshot = snapshot.map_err(Error::system("reading a memory-mapped file"))?;
         }
         Ok(Action::Kernel)
     }
 
     /// `msync`: what is in this part of the memory goes to its files, or the disk can't write it.
-    pub(super) fn sync_memory(&mut self, call: &Call, fails: bool) -> Result<(), Fault> {
+    pub(super) fn sync_mappings(&mut self, call: &Call, fails: bool) -> Result<(), CallError> {
         let [start, length, ..] = call.args;
         let maps = fs::read_to_string(format!("/proc/{}/maps", call.tid)).unwrap_or_default();
-        for (memory, offset, inode, path) in maps.lines().filter_map(mapped) {
-            let part = start.max(memory.start)..start.saturating_add(length).min(memory.end);
-            let Some(content) = self.node(call).disk.files.get_mut(&inode).filter(|_| !part.is_empty()) else {
+        for (mapping, offset, inode, path) in maps.lines().filter_map(parse_shared_mapping) {
+            let overlap = start.max(mapping.start)..start.saturating_add(length).min(mapping.end);
+            let Some(content) = self.node(call).disk.files.get_mut(&inode).filter(|_| !overlap.is_empty()) else {
                 continue;
             };
-            let bytes = part.start - memory.start + offset..part.end - memory.start + offset;
+            let bytes = overlap.start - mapping.start + offset..overlap.end - mapping.start + offset;
             // A file without a name is gone with the power.
             let Ok(file) = File::open(path) else { continue };
-            let length = file.metadata().map_or(0, |found| found.len());
-            let synced = if fails {
-                content.sync_failed(&file, length)
+            let length = file.metadata().map_or(0, |metadata| metadata.len());
+            let result = if fails {
+                content.mark_sync_failed(&file, length)
             } else {
-                content.synced_part(&file, &(bytes.start..bytes.end.min(length)))
+                content.mark_range_synced(&file, &(bytes.start..bytes.end.min(length)))
             };
-            synced.map_err(Error::system("syncing a memory-mapped file"))?;
+            result.map_err(Error::system("syncing a memory-mapped file"))?;
         }
         Ok(())
     }
 }
 
 /// What a line of `/proc/…/maps` says of a file: where it is in memory, from which place in the file on, its inode and its path.
-fn mapped(line: &str) -> Option<(Range<u64>, u64, u64, &str)> {
+fn parse_shared_mapping(line: &str) -> Option<(Range<u64>, u64, u64, &str)> {
     let path = &line[line.find('/')?..];
     let mut fields = line.split_whitespace();
     let (start, end) = fields.next()?.split_once('-')?;
-    let (access, offset, _, inode) = (fields.next()?, fields.next()?, fields.next()?, fields.next()?);
-    let number = |text| u64::from_str_radix(text, 16).ok();
-    let inode = inode.parse().ok().filter(|&inode| inode != 0 && access.ends_with('s'))?;
-    Some((number(start)?..number(end)?, number(offset)?, inode, path))
+    let (perms, offset, _, inode) = (fields.next()?, fields.next()?, fields.next()?, fields.next()?);
+    let parse_hex = |text| u64::from_str_radix(text, 16).ok();
+    let inode = inode.parse().ok().filter(|&inode| inode != 0 && perms.ends_with('s'))?;
+    Some((parse_hex(start)?..parse_hex(end)?, parse_hex(offset)?, inode, path))
 }
 
 /// The flags of `msync` that wait until the disk has it.
-pub(super) fn waits(call: &Call) -> bool {
-    call.int(2) & libc::MS_SYNC != 0
+pub(super) fn is_synchronous(call: &Call) -> bool {
+    call.int_arg(2) & libc::MS_SYNC != 0
 }

@@ -27,52 +27,54 @@ use std::path::Path;
 use std::time::Duration;
 
 use crate::engine::Engine;
-use crate::engine::disk::content::Content;
-use crate::engine::disk::names::Names;
-use crate::engine::disk::naming::Begun;
+use crate::engine::disk::content::DurableContent;
+use crate::engine::disk::names::DirJournal;
+use crate::engine::disk::naming::PendingDirOp;
 use crate::engine::files::fifos::Fifos;
 use crate::engine::files::inodes::Inodes;
-use crate::engine::files::locks::Trying;
-use crate::engine::files::news::Renames;
+use crate::engine::files::inotify::RenameCookies;
+use crate::engine::files::locks::LockWait;
 use crate::engine::tasks::{ThreadId, Wait};
 use crate::error::Error;
-use crate::program::{DiskUse, NodeId, Trouble};
+use crate::program::{DiskFault, DiskUse, NodeId};
 
 #[derive(Debug, Default)]
 pub(crate) struct Disk {
-    trouble: Trouble,
+    fault: DiskFault,
     /// What is durable of the files that were written, by inode. Of all others everything is.
-    files: BTreeMap<u64, Content>,
-    pub(crate) names: Names,
+    files: BTreeMap<u64, DurableContent>,
+    pub(crate) journal: DirJournal,
     /// Files on which programs wait for news: their last name has to go when it is removed.
     pub(crate) watched: BTreeSet<u64>,
     /// The change of names that a thread is in the middle of.
-    begun: Option<Begun>,
+    pending_dir_op: Option<PendingDirOp>,
     /// The same of a write that has to be on the disk: the file's inode, and where.
-    begun_write: Option<(u64, Range<u64>)>,
+    pending_sync_write: Option<(u64, Range<u64>)>,
     /// What programs print has no name in the node's folder until they all wait.
     pub(crate) hides_log: bool,
     /// How often it has drawn whether a name is durable.
-    draws: u64,
+    rng_draw_count: u64,
     pub(crate) inodes: Inodes,
     pub(crate) fifos: Fifos,
-    pub(crate) renames: Renames,
+    pub(crate) renames: RenameCookies,
     /// Threads that wait for a lock.
-    pub(crate) tries: BTreeMap<ThreadId, Trying>,
+    pub(crate) lock_waiters: BTreeMap<ThreadId, LockWait>,
     refused_writes: u64,
     syncs: u64,
 }
 
 impl Disk {
     pub(crate) fn is_full(&self) -> bool {
-        self.trouble.full
+        self.fault.full
     }
 
     /// Before a file gets another length.
-    pub(crate) fn resizes(&mut self, path: &Path, length: u64, now: Duration) -> Result<(), Error> {
-        let Some(found) = path.metadata().ok().filter(Metadata::is_file) else { return Ok(()) };
-        let known = self.files.entry(found.ino()).or_insert_with(|| Content::durable(found.len()));
-        known.resizes(path, found.len(), length, now).map_err(Error::system("reading a file before truncation"))
+    pub(crate) fn before_resize(&mut self, path: &Path, length: u64, now: Duration) -> Result<(), Error> {
+        let Some(metadata) = path.metadata().ok().filter(Metadata::is_file) else { return Ok(()) };
+        let content = self.files.entry(metadata.ino()).or_insert_with(|| DurableContent::durable(metadata.len()));
+        content
+            .before_resize(path, metadata.len(), length, now)
+            .map_err(Error::system("reading a file before truncation"))
     }
 
     /// Records a private copy of a host file. Its content and its name are durable, like those of the original.
@@ -82,16 +84,16 @@ impl Disk {
     }
 
     /// A new file without a name was opened.
-    pub(crate) fn made_nameless(&mut self, found: &Metadata, wall: Duration) {
-        self.inodes.born(found.dev(), found.ino(), wall);
-        self.files.insert(found.ino(), Content::durable(0));
+    pub(crate) fn record_unnamed_file(&mut self, metadata: &Metadata, wall_time: Duration) {
+        self.inodes.record_created(metadata.dev(), metadata.ino(), wall_time);
+        self.files.insert(metadata.ino(), DurableContent::durable(0));
     }
 }
 
 impl Engine {
     /// Sets what is wrong with a node's disk from now on.
-    pub fn trouble_disk(&mut self, node: NodeId, trouble: Trouble) {
-        self.nodes[node.0].disk.trouble = trouble;
+    pub fn set_disk_fault(&mut self, node: NodeId, fault: DiskFault) {
+        self.nodes[node.0].disk.fault = fault;
     }
 
     /// What a node's programs did with its disk since the last call.

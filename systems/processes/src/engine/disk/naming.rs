@@ -10,162 +10,180 @@ use nix::libc;
 use syscalls::Sysno as S;
 
 use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, Fault};
-use crate::engine::disk::content::Content;
-use crate::engine::disk::names::{Act, Change, Kept, Name};
+use crate::engine::calls::{Action, Call, CallError};
+use crate::engine::disk::content::DurableContent;
+use crate::engine::disk::names::{Change, ChangeKind, EntryName, SavedEntry};
 use crate::engine::node::Node;
 use crate::engine::paths::Translated;
-use crate::engine::tasks::After;
+use crate::engine::tasks::ExitAction;
 use crate::error::Error;
 
 /// A name that a call is about, as the engine reaches it.
 #[derive(Debug)]
-pub(crate) struct Place {
+pub(crate) struct EntryLocation {
     /// Holds the folder by its descriptor, whatever becomes of its path.
-    _folder: File,
+    _dir: File,
     path: PathBuf,
-    name: Name,
+    name: EntryName,
     /// None for a filesystem that keeps nothing, or one of the real machine.
     volume: Option<usize>,
 }
 
 /// What a call is about to do to names.
 #[derive(Debug)]
-pub(crate) enum Begun {
-    Makes(Place),
-    Removes { at: Place, kept: Option<Kept>, inode: u64 },
-    Renames { from: Place, to: Place, replaced: Option<Kept>, exchanges: bool },
+pub(crate) enum PendingDirOp {
+    Create(EntryLocation),
+    Remove { location: EntryLocation, saved: Option<SavedEntry>, inode: u64 },
+    Rename { from: EntryLocation, to: EntryLocation, replaced: Option<SavedEntry>, is_exchange: bool },
 }
 
 impl Engine {
     /// Calls that change names.
-    pub(crate) fn handle_name(&mut self, call: &Call) -> Result<Action, Fault> {
+    pub(crate) fn handle_dir_op(&mut self, call: &Call) -> Result<Action, CallError> {
         if creates_device(call) {
             return Err(Errno::EPERM.into());
         }
         let Translated { registers, files } = self.translate_paths(call)?;
         let registers = registers.unwrap_or(call.entry);
-        let begun = self.begun(call, files.map(|file| file.map(|file| file.path())))?;
-        if let (S::mkdir | S::mkdirat, Some(Begun::Makes(Place { volume: Some(_), .. }))) = (call.number, &begun)
-            && self.node(call).disk.trouble.full
+        let pending_op = self.prepare_dir_op(call, files.map(|file| file.map(|file| file.path())))?;
+        if let (S::mkdir | S::mkdirat, Some(PendingDirOp::Create(EntryLocation { volume: Some(_), .. }))) =
+            (call.number, &pending_op)
+            && self.node(call).disk.fault.full
         {
             // An empty file takes no room, and a folder does.
             self.node(call).disk.refused_writes += 1;
             return Err(Errno::ENOSPC.into());
         }
-        self.node(call).disk.begun = begun;
-        let named = After::Follow(|engine, call, result| {
-            engine.named(call, result);
+        self.node(call).disk.pending_dir_op = pending_op;
+        let on_exit = ExitAction::Callback(|engine, call, result| {
+            engine.finish_dir_op(call, result);
             Ok(result)
         });
-        Ok(Action::Then(registers, named))
+        Ok(Action::KernelThen(registers, on_exit))
     }
 
     /// What the call will do if it succeeds; `None` if it can't, or nobody has to know.
-    fn begun(&mut self, call: &Call, [first, second]: [Option<PathBuf>; 2]) -> Result<Option<Begun>, Fault> {
-        let mut place = |path: Option<PathBuf>| self.place_of(call, &path?);
+    fn prepare_dir_op(
+        &mut self,
+        call: &Call,
+        [first, second]: [Option<PathBuf>; 2],
+    ) -> Result<Option<PendingDirOp>, CallError> {
+        let mut locate = |path: Option<PathBuf>| self.locate_entry(call, &path?);
         match call.number {
-            S::link | S::linkat => Ok(place(second).map(Begun::Makes)),
+            S::link | S::linkat => Ok(locate(second).map(PendingDirOp::Create)),
             S::rename | S::renameat | S::renameat2 => {
-                let (Some(from), Some(to)) = (place(first), place(second)) else { return Ok(None) };
-                let exchanges = call.number == S::renameat2 && call.args[4] & u64::from(libc::RENAME_EXCHANGE) != 0;
-                let replaced = if exchanges { None } else { self.keep(call, &to, true)? };
-                Ok(Some(Begun::Renames { from, to, replaced, exchanges }))
+                let (Some(from), Some(to)) = (locate(first), locate(second)) else { return Ok(None) };
+                let is_exchange = call.number == S::renameat2 && call.args[4] & u64::from(libc::RENAME_EXCHANGE) != 0;
+                let replaced = if is_exchange { None } else { self.save_for_rollback(call, &to, true)? };
+                Ok(Some(PendingDirOp::Rename { from, to, replaced, is_exchange }))
             }
             S::unlink | S::rmdir | S::unlinkat => {
-                let Some(at) = place(first) else { return Ok(None) };
-                let Ok(found) = at.path.symlink_metadata() else { return Ok(None) };
-                let kept = self.keep(call, &at, false)?;
-                Ok(Some(Begun::Removes { at, kept, inode: found.ino() }))
+                let Some(location) = locate(first) else { return Ok(None) };
+                let Ok(metadata) = location.path.symlink_metadata() else { return Ok(None) };
+                let saved = self.save_for_rollback(call, &location, false)?;
+                Ok(Some(PendingDirOp::Remove { location, saved, inode: metadata.ino() }))
             }
-            _ => Ok(place(first).map(Begun::Makes)),
+            _ => Ok(locate(first).map(PendingDirOp::Create)),
         }
     }
 
     /// Keeps what is about to lose its name, if the disk has it.
-    fn keep(&mut self, call: &Call, at: &Place, is_replaced: bool) -> Result<Option<Kept>, Fault> {
-        let names = &mut self.node(call).disk;
-        let Ok(found) = at.path.symlink_metadata() else { return Ok(None) };
-        let is_watched = names.watched.contains(&found.ino());
-        if at.volume.is_none() || is_watched || !is_replaced && names.names.is_unknown(found.ino()) {
+    fn save_for_rollback(
+        &mut self,
+        call: &Call,
+        location: &EntryLocation,
+        is_replaced: bool,
+    ) -> Result<Option<SavedEntry>, CallError> {
+        let disk = &mut self.node(call).disk;
+        let Ok(metadata) = location.path.symlink_metadata() else { return Ok(None) };
+        let is_watched = disk.watched.contains(&metadata.ino());
+        if location.volume.is_none() || is_watched || !is_replaced && disk.journal.was_never_persisted(metadata.ino()) {
             return Ok(None);
         }
-        if names.names.has_no_store() {
-            let store = self.node(call).system_folder().join("removed");
-            let made = self.node(call).disk.names.keep_in(store);
-            made.map_err(Error::system("creating the directory for deleted files"))?;
+        if disk.journal.has_no_store() {
+            let store = self.node(call).system_dir().join("removed");
+            let result = self.node(call).disk.journal.create_store(store);
+            result.map_err(Error::system("creating the directory for deleted files"))?;
         }
-        let names = &mut self.node(call).disk;
-        let kept = names.names.keep(&at.path).map_err(Error::system("saving a copy of a deleted file"))?;
-        Ok(Some(kept))
+        let disk = &mut self.node(call).disk;
+        let saved =
+            disk.journal.save_entry(&location.path).map_err(Error::system("saving a copy of a deleted file"))?;
+        Ok(Some(saved))
     }
 
     /// Returns the directory entry at a real path, or `None` if its directory does not exist.
-    fn place_of(&mut self, call: &Call, path: &Path) -> Option<Place> {
+    fn locate_entry(&mut self, call: &Call, path: &Path) -> Option<EntryLocation> {
         let (parent, name) = (path.parent()?, path.file_name()?);
         let opened = OpenOptions::new().read(true).custom_flags(libc::O_PATH | libc::O_DIRECTORY).open(parent);
-        let folder = opened.ok()?;
-        let inode = folder.metadata().ok()?.ino();
-        let reached = PathBuf::from(format!("/proc/self/fd/{}", folder.as_raw_fd()));
-        let volume = fs::read_link(&reached).ok().and_then(|real| self.node(call).volume(&real));
-        let name = Name { folder: inode, name: name.to_owned() };
-        Some(Place { path: reached.join(&name.name), _folder: folder, name, volume })
+        let dir = opened.ok()?;
+        let inode = dir.metadata().ok()?.ino();
+        let proc_path = PathBuf::from(format!("/proc/self/fd/{}", dir.as_raw_fd()));
+        let volume = fs::read_link(&proc_path).ok().and_then(|real_path| self.node(call).volume(&real_path));
+        let name = EntryName { dir_inode: inode, name: name.to_owned() };
+        Some(EntryLocation { path: proc_path.join(&name.name), _dir: dir, name, volume })
     }
 
     /// Prepares for an `open` that creates the file at this real path, if any. Returns whether the file can be created.
     pub(crate) fn will_create(&mut self, call: &Call, path: Option<&Path>) -> bool {
-        let place = path.and_then(|path| self.place_of(call, path));
-        let creates = place.is_some();
-        self.node(call).disk.begun = place.map(Begun::Makes);
+        let location = path.and_then(|path| self.locate_entry(call, path));
+        let creates = location.is_some();
+        self.node(call).disk.pending_dir_op = location.map(PendingDirOp::Create);
         creates
     }
 
     /// Sees to what became of the names.
-    pub(crate) fn named(&mut self, call: &Call, result: i64) {
-        let (now, wall) = (self.time.now(), self.wall(call));
+    pub(crate) fn finish_dir_op(&mut self, call: &Call, result: i64) {
+        let (now, wall_time) = (self.time.now(), self.wall_time(call));
         let node = self.node(call);
-        let Some(begun) = node.disk.begun.take() else { return };
+        let Some(pending_op) = node.disk.pending_dir_op.take() else { return };
         if result < 0 {
-            if let Begun::Removes { kept, .. } | Begun::Renames { replaced: kept, .. } = &begun {
-                node.disk.names.drop_kept(kept.as_ref());
+            if let PendingDirOp::Remove { saved, .. } | PendingDirOp::Rename { replaced: saved, .. } = &pending_op {
+                node.disk.journal.discard_saved(saved.as_ref());
             }
             return;
         }
-        let (at, act, inode) = match begun {
-            Begun::Makes(at) => {
-                let Ok(found) = at.path.symlink_metadata() else { return };
-                node.disk.fifos.are_there |= found.file_type().is_fifo();
+        let (location, change_kind, inode) = match pending_op {
+            PendingDirOp::Create(location) => {
+                let Ok(metadata) = location.path.symlink_metadata() else { return };
+                node.disk.fifos.any_created |= metadata.file_type().is_fifo();
                 // Another name for a file that there was is no new file.
                 let is_new = !matches!(call.number, S::link | S::linkat);
                 if is_new {
-                    node.disk.inodes.born(found.dev(), found.ino(), wall);
-                    node.disk.files.insert(found.ino(), Content::durable(0));
+                    node.disk.inodes.record_created(metadata.dev(), metadata.ino(), wall_time);
+                    node.disk.files.insert(metadata.ino(), DurableContent::durable(0));
                 } else {
-                    node.disk.inodes.touched(found.ino(), wall);
+                    node.disk.inodes.record_status_change(metadata.ino(), wall_time);
                 }
-                (at, if is_new { Act::Made } else { Act::Linked }, found.ino())
+                (location, if is_new { ChangeKind::Created } else { ChangeKind::Linked }, metadata.ino())
             }
-            Begun::Removes { at, kept: Some(kept), .. } => (at, Act::Removed(kept), 0),
-            Begun::Removes { at, kept: None, inode } => {
-                node.disk.names.forget_unknown(inode);
-                return node.disk.inodes.changed(at.name.folder, wall);
+            PendingDirOp::Remove { location, saved: Some(saved), .. } => (location, ChangeKind::Removed(saved), 0),
+            PendingDirOp::Remove { location, saved: None, inode } => {
+                node.disk.journal.forget_if_never_persisted(inode);
+                return node.disk.inodes.record_modified(location.name.dir_inode, wall_time);
             }
-            Begun::Renames { from, to, replaced, exchanges } => {
-                node.disk.inodes.changed(from.name.folder, wall);
-                let inode = |place: &Place| place.path.symlink_metadata().map_or(0, |found| found.ino());
-                let (inode, other) = (inode(&to), inode(&from));
-                node.disk.inodes.touched(inode, wall);
-                if exchanges {
-                    node.disk.inodes.touched(other, wall);
+            PendingDirOp::Rename { from, to, replaced, is_exchange } => {
+                node.disk.inodes.record_modified(from.name.dir_inode, wall_time);
+                let inode = |entry: &EntryLocation| entry.path.symlink_metadata().map_or(0, |metadata| metadata.ino());
+                let (inode, other_inode) = (inode(&to), inode(&from));
+                node.disk.inodes.record_status_change(inode, wall_time);
+                if is_exchange {
+                    node.disk.inodes.record_status_change(other_inode, wall_time);
                 }
                 let from = from.name;
-                let exchanged = Act::Exchanged { with: from.clone(), inode: other };
-                (to, if exchanges { exchanged } else { Act::Renamed { from, replaced } }, inode)
+                let exchanged = ChangeKind::Exchanged { with: from.clone(), inode: other_inode };
+                (to, if is_exchange { exchanged } else { ChangeKind::Renamed { from, replaced } }, inode)
             }
         };
-        node.disk.inodes.changed(at.name.folder, wall);
-        if let Some(volume) = at.volume {
-            node.disk.names.add(Change { at: at.name, act, inode, volume, time: now, synced: false });
+        node.disk.inodes.record_modified(location.name.dir_inode, wall_time);
+        if let Some(volume) = location.volume {
+            node.disk.journal.add(Change {
+                entry: location.name,
+                kind: change_kind,
+                inode,
+                volume,
+                time: now,
+                synced: false,
+            });
         }
     }
 }
@@ -173,7 +191,7 @@ impl Engine {
 impl Node {
     /// Returns the index of the [volume](Node::volumes) that contains a real path. Files in memory and shared files are on no volume.
     pub(super) fn volume(&self, path: &Path) -> Option<usize> {
-        if path.starts_with(&self.folder) {
+        if path.starts_with(&self.dir) {
             return Some(0);
         }
         // The descriptor of a directory can refer to the host's version of it.

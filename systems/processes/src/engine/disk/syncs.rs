@@ -12,17 +12,17 @@ use rand_chacha::rand_core::RngCore;
 use syscalls::Sysno as S;
 
 use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, Fault};
-use crate::engine::disk::content::Content;
+use crate::engine::calls::{Action, Call, CallError};
+use crate::engine::disk::content::DurableContent;
 use crate::engine::disk::maps;
 use crate::engine::node::Node;
 use crate::engine::tasks::Wait;
-use crate::engine::vfs::{MountKind, SYSTEM};
+use crate::engine::vfs::{MountKind, SYSTEM_DIR};
 use crate::error::Error;
-use crate::program::{NodeId, Trouble};
+use crate::program::{DiskFault, NodeId};
 
 /// Which stream of the run's seed a node's disk draws from: none of its programs gets there.
-const LUCK: u64 = u64::MAX - 1;
+const DISK_RNG_STREAM: u64 = u64::MAX - 1;
 
 /// The kinds of mount whose private files are stored on the node's disk.
 pub(super) const ON_DISK: [MountKind; 3] = [MountKind::Node, MountKind::Temporary, MountKind::Root];
@@ -30,56 +30,56 @@ pub(super) const ON_DISK: [MountKind; 3] = [MountKind::Node, MountKind::Temporar
 impl Engine {
     /// The wait for the disk, if it takes time and the thread has not waited yet.
     pub(super) fn wait_for_disk(&mut self, call: &Call) -> Option<Action> {
-        let takes = self.node(call).disk.trouble.sync_takes;
-        if takes.is_zero() || std::mem::take(&mut self.thread(call.thread).synced) {
+        let latency = self.node(call).disk.fault.sync_takes;
+        if latency.is_zero() || std::mem::take(&mut self.thread(call.thread).sync_completed) {
             return None;
         }
-        Some(Action::Wait(Wait::Disk, Some(self.deadline(call, takes))))
+        Some(Action::Wait(Wait::Disk, Some(self.deadline(call, latency))))
     }
 
-    pub(crate) fn sync(&mut self, call: &Call) -> Result<Action, Fault> {
+    pub(crate) fn handle_sync(&mut self, call: &Call) -> Result<Action, CallError> {
         if call.number == S::msync && !call.args[0].is_multiple_of(4096) {
             return Err(Errno::EINVAL.into());
         }
-        if call.number == S::msync && !maps::waits(call) {
-            return Ok(Action::Answer(0));
+        if call.number == S::msync && !maps::is_synchronous(call) {
+            return Ok(Action::Return(0));
         }
         if let Some(wait) = self.wait_for_disk(call) {
             return Ok(wait);
         }
         self.node(call).disk.syncs += 1;
-        let Trouble { sync_fails, sync_lies, .. } = self.node(call).disk.trouble;
+        let DiskFault { sync_fails, sync_lies, .. } = self.node(call).disk.fault;
         match call.number {
             S::sync | S::syncfs if sync_lies || sync_fails => {}
             S::sync | S::syncfs => self.sync_all(call.node)?,
             S::msync if sync_lies => {}
-            S::msync => self.sync_memory(call, sync_fails)?,
+            S::msync => self.sync_mappings(call, sync_fails)?,
             _ => {
-                let copy = self.copy(call, call.int(0))?;
+                let copy = self.copy_descriptor(call, call.int_arg(0))?;
                 self.sync_file(call, &copy)?;
             }
         }
         if sync_fails && call.number != S::sync {
             return Err(Errno::EIO.into());
         }
-        Ok(Action::Answer(0))
+        Ok(Action::Return(0))
     }
 
-    fn sync_file(&mut self, call: &Call, copy: &OwnedFd) -> Result<(), Fault> {
-        let found = fstat(copy)?;
-        let kind = found.st_mode & libc::S_IFMT;
+    fn sync_file(&mut self, call: &Call, copy: &OwnedFd) -> Result<(), CallError> {
+        let file_stat = fstat(copy)?;
+        let kind = file_stat.st_mode & libc::S_IFMT;
         if ![libc::S_IFREG, libc::S_IFDIR, libc::S_IFBLK].contains(&kind) {
             return Err(Errno::EINVAL.into());
         }
-        let path = PathBuf::from(format!("/proc/{}/fd/{}", call.tid, call.int(0)));
-        let (seed, number) = (self.seed, call.node.0);
+        let path = PathBuf::from(format!("/proc/{}/fd/{}", call.tid, call.int_arg(0)));
+        let (seed, node_index) = (self.seed, call.node.0);
         let node = self.node(call);
-        let Trouble { sync_fails, sync_lies, .. } = node.disk.trouble;
-        let failed = || Error::system("syncing a file");
+        let DiskFault { sync_fails, sync_lies, .. } = node.disk.fault;
+        let map_error = || Error::system("syncing a file");
         if sync_fails {
-            if let Some(known) = node.disk.files.get_mut(&found.st_ino) {
-                let file = File::open(path).map_err(failed())?;
-                known.sync_failed(&file, found.st_size as u64).map_err(failed())?;
+            if let Some(content) = node.disk.files.get_mut(&file_stat.st_ino) {
+                let file = File::open(path).map_err(map_error())?;
+                content.mark_sync_failed(&file, file_stat.st_size as u64).map_err(map_error())?;
             }
             return Ok(());
         }
@@ -88,22 +88,25 @@ impl Engine {
             return Ok(());
         }
         if kind == libc::S_IFDIR {
-            let volume = std::fs::read_link(path).ok().and_then(|real| node.volume(&real));
-            node.disk.names.write_journal(|change| Some(change.volume) == volume);
+            let volume = std::fs::read_link(path).ok().and_then(|real_path| node.volume(&real_path));
+            node.disk.journal.commit(|change| Some(change.volume) == volume);
             return Ok(());
         }
-        if let Some(known) = node.disk.files.get_mut(&found.st_ino) {
-            known.synced(&path).map_err(failed())?;
-            if known.is_forgettable() {
-                node.disk.files.remove(&found.st_ino);
+        if let Some(content) = node.disk.files.get_mut(&file_stat.st_ino) {
+            content.mark_synced(&path).map_err(map_error())?;
+            if content.can_stop_tracking() {
+                node.disk.files.remove(&file_stat.st_ino);
             }
         }
         let disk = &mut node.disk;
-        let mut named = disk.names.of_file(found.st_ino).peekable();
-        if named.peek().is_some() {
-            disk.draws += 1;
-            let luck = crate::engine::random::stream(seed ^ disk.draws, number, LUCK).next_u32().is_multiple_of(2);
-            named.for_each(|change| change.synced = luck);
+        let mut entry_changes = disk.journal.unsynced_changes_for(file_stat.st_ino).peekable();
+        if entry_changes.peek().is_some() {
+            disk.rng_draw_count += 1;
+            let persists_entry =
+                crate::engine::random::node_rng(seed ^ disk.rng_draw_count, node_index, DISK_RNG_STREAM)
+                    .next_u32()
+                    .is_multiple_of(2);
+            entry_changes.for_each(|change| change.synced = persists_entry);
         }
         Ok(())
     }
@@ -111,19 +114,19 @@ impl Engine {
     /// Makes all durable that programs wrote to a node's disk, as if it had been there for long.
     pub fn sync_disk(&mut self, node: NodeId) {
         let disk = &mut self.nodes[node.0].disk;
-        disk.files.values_mut().for_each(Content::written_synced);
-        disk.files.retain(|_, known| !known.is_forgettable());
-        disk.names.write_journal(|_| true);
+        disk.files.values_mut().for_each(DurableContent::mark_writes_synced);
+        disk.files.retain(|_, content| !content.can_stop_tracking());
+        disk.journal.commit(|_| true);
     }
 
     /// The same with what programs changed in their memory.
     fn sync_all(&mut self, node: NodeId) -> Result<(), Error> {
         self.sync_disk(node);
         let node = &mut self.nodes[node.0];
-        let is_mapped = node.disk.files.values().any(|known| known.snapshot.is_some());
-        for (path, found) in if is_mapped { node.files()? } else { Vec::new() } {
-            if let Some(known) = node.disk.files.get_mut(&found.ino()) {
-                known.synced(&path).map_err(Error::system("syncing a file"))?;
+        let is_mapped = node.disk.files.values().any(|content| content.snapshot.is_some());
+        for (path, metadata) in if is_mapped { node.list_files()? } else { Vec::new() } {
+            if let Some(content) = node.disk.files.get_mut(&metadata.ino()) {
+                content.mark_synced(&path).map_err(Error::system("syncing a file"))?;
             }
         }
         Ok(())
@@ -142,7 +145,7 @@ impl Node {
     }
 
     /// Where the node has what is not in its own folder.
-    pub(crate) fn system_folder(&self) -> PathBuf {
-        self.folder.with_file_name(SYSTEM).join(&self.machine.name)
+    pub(crate) fn system_dir(&self) -> PathBuf {
+        self.dir.with_file_name(SYSTEM_DIR).join(&self.machine.name)
     }
 }

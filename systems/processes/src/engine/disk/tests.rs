@@ -7,66 +7,68 @@ use std::time::Duration;
 use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::{RngCore, SeedableRng};
 
-use super::content::Content;
+use super::content::DurableContent;
 
 /// Changes a file at random, loses power, and says what it held when it was last synced, at the end, and afterwards.
-fn lose(seed: u64, torn_permille: u16) -> [Vec<u8>; 3] {
-    let folder = tempfile::tempdir().unwrap();
-    let path = folder.path().join("file");
-    let mut random = ChaCha8Rng::seed_from_u64(seed);
-    let mut below = |most: u64| random.next_u64() % most;
-    fs::write(&path, vec![1; below(20_000) as usize]).unwrap();
+fn simulate_power_loss(seed: u64, torn_permille: u16) -> [Vec<u8>; 3] {
+    let dir = tempfile::tempdir().unwrap();
+    let path = dir.path().join("file");
+    let mut rng = ChaCha8Rng::seed_from_u64(seed);
+    let mut random_below = |bound: u64| rng.next_u64() % bound;
+    fs::write(&path, vec![1; random_below(20_000) as usize]).unwrap();
     let file = OpenOptions::new().read(true).write(true).open(&path).unwrap();
     let size = || file.metadata().unwrap().len();
-    let (mut content, mut synced) = (Content::durable(size()), fs::read(&path).unwrap());
+    let (mut content, mut synced) = (DurableContent::durable(size()), fs::read(&path).unwrap());
     for step in 2..30 {
         let now = Duration::from_secs(step);
-        match below(8) {
+        match random_below(8) {
             0 => {
-                content.synced(&path).unwrap();
+                content.mark_synced(&path).unwrap();
                 synced = fs::read(&path).unwrap();
             }
             1 | 2 => {
-                let length = below(25_000);
-                content.resizes(&path, size(), length, now).unwrap();
+                let length = random_below(25_000);
+                content.before_resize(&path, size(), length, now).unwrap();
                 file.set_len(length).unwrap();
             }
             kind => {
-                let start = if kind < 5 { size() } else { below(25_000) };
-                let end = start + 1 + below(9000);
-                content.changes(&path, size(), &(start..end), now).unwrap();
+                let start = if kind < 5 { size() } else { random_below(25_000) };
+                let end = start + 1 + random_below(9000);
+                content.before_write(&path, size(), &(start..end), now).unwrap();
                 file.write_all_at(&vec![step as u8; (end - start) as usize], start).unwrap();
             }
         }
     }
-    let last = fs::read(&path).unwrap();
-    content.restore(&path, size(), torn_permille, Duration::from_secs(30)).unwrap();
-    [synced, last, fs::read(&path).unwrap()]
+    let latest = fs::read(&path).unwrap();
+    content.roll_back(&path, size(), torn_permille, Duration::from_secs(30)).unwrap();
+    [synced, latest, fs::read(&path).unwrap()]
 }
 
 #[test]
-fn without_a_torn_write_a_file_is_what_it_was_when_it_was_last_synced() {
+fn file_reverts_to_last_sync_without_torn_writes() {
     for seed in 0..300 {
-        let [synced, _, found] = lose(seed, 0);
-        assert!(found == synced, "seed {seed}: got {} bytes, expected {}", found.len(), synced.len());
+        let [synced, _, recovered] = simulate_power_loss(seed, 0);
+        assert!(recovered == synced, "seed {seed}: got {} bytes, expected {}", recovered.len(), synced.len());
     }
 }
 
 #[test]
-fn when_all_of_it_was_written_a_file_is_what_it_was_last() {
+fn file_is_unchanged_if_all_sectors_survive() {
     for seed in 0..100 {
-        let [_, last, found] = lose(seed, 1000);
-        assert!(found == last, "seed {seed}");
+        let [_, latest, recovered] = simulate_power_loss(seed, 1000);
+        assert!(recovered == latest, "seed {seed}");
     }
 }
 
 #[test]
 fn each_sector_of_a_torn_write_is_old_or_new() {
     for seed in 0..300 {
-        let [synced, last, found] = lose(seed, 1 + (seed * 37 % 998) as u16);
-        for (at, sector) in found.chunks(512).enumerate() {
-            let is_of = |whole: &Vec<u8>| whole.chunks(512).nth(at).is_some_and(|known| known.starts_with(sector));
-            assert!(is_of(&synced) || is_of(&last), "seed {seed}, sector {at}");
+        let [synced, latest, recovered] = simulate_power_loss(seed, 1 + (seed * 37 % 998) as u16);
+        for (index, sector) in recovered.chunks(512).enumerate() {
+            let matches_version = |version: &Vec<u8>| {
+                version.chunks(512).nth(index).is_some_and(|expected_sector| expected_sector.starts_with(sector))
+            };
+            assert!(matches_version(&synced) || matches_version(&latest), "seed {seed}, sector {index}");
         }
     }
 }

@@ -9,68 +9,68 @@ use nix::libc;
 use syscalls::Sysno as S;
 
 use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, Fault};
-use crate::engine::tasks::After;
+use crate::engine::calls::{Action, Call, CallError};
+use crate::engine::tasks::ExitAction;
 
 impl Engine {
-    pub(super) fn handle_change(&mut self, call: &Call) -> Result<Action, Fault> {
+    pub(super) fn handle_attribute_change(&mut self, call: &Call) -> Result<Action, CallError> {
         if matches!(call.number, S::fchmod | S::fchown) {
-            self.reopen_privately(call, call.int(0))?;
+            self.reopen_privately(call, call.int_arg(0))?;
         }
         let registers = self.translated_registers(call)?;
         if matches!(call.number, S::truncate | S::ftruncate) {
             let (path, now) = (self.real_path_of(call)?, self.time.now());
-            self.node(call).disk.resizes(&path, call.args[1], now)?;
+            self.node(call).disk.before_resize(&path, call.args[1], now)?;
         }
-        Ok(Action::Then(registers, After::Follow(changed)))
+        Ok(Action::KernelThen(registers, ExitAction::Callback(finish_attribute_change)))
     }
 }
 
-fn changed(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, Fault> {
+fn finish_attribute_change(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, CallError> {
     if result != 0 {
         return Ok(result);
     }
     let path = engine.real_path_of(call)?;
     // The only link left to follow is one in `/proc` that stands for a descriptor.
-    let found = if path.starts_with("/proc") { path.metadata() } else { path.symlink_metadata() };
-    let Ok(found) = found else { return Ok(result) };
-    let wall = engine.wall(call);
+    let metadata = if path.starts_with("/proc") { path.metadata() } else { path.symlink_metadata() };
+    let Ok(metadata) = metadata else { return Ok(result) };
+    let wall_time = engine.wall_time(call);
     let disk = &mut engine.node(call).disk;
     match call.number {
-        S::truncate | S::ftruncate => disk.inodes.changed(found.ino(), wall),
+        S::truncate | S::ftruncate => disk.inodes.record_modified(metadata.ino(), wall_time),
         S::utime | S::utimes | S::utimensat | S::futimesat => {
-            let known = disk.inodes.times(found.ino()).map(|times| (times.accessed, times.modified));
-            let (accessed, modified) = times_set(call, &found, known, wall)?;
-            disk.inodes.set(found.ino(), accessed, modified, wall);
+            let previous = disk.inodes.times(metadata.ino()).map(|times| (times.accessed, times.modified));
+            let (accessed, modified) = requested_times(call, &metadata, previous, wall_time)?;
+            disk.inodes.set_times(metadata.ino(), accessed, modified, wall_time);
         }
-        _ => disk.inodes.touched(found.ino(), wall),
+        _ => disk.inodes.record_status_change(metadata.ino(), wall_time),
     }
     Ok(result)
 }
 
 /// When a file was read and changed by what the program says: the real file has the times that it named.
-fn times_set(
+fn requested_times(
     call: &Call,
-    found: &Metadata,
-    known: Option<(Duration, Duration)>,
+    metadata: &Metadata,
+    previous: Option<(Duration, Duration)>,
     now: Duration,
 ) -> Result<(Duration, Duration), Errno> {
     let time = |seconds: i64, nanoseconds: i64| Duration::new(seconds.max(0) as u64, nanoseconds as u32);
-    let named = (time(found.atime(), found.atime_nsec()), time(found.mtime(), found.mtime_nsec()));
+    let explicit = (time(metadata.atime(), metadata.atime_nsec()), time(metadata.mtime(), metadata.mtime_nsec()));
     let address = if matches!(call.number, S::utime | S::utimes) { call.args[1] } else { call.args[2] };
     if address == 0 {
         return Ok((now, now));
     }
     if call.number != S::utimensat {
-        return Ok(named);
+        return Ok(explicit);
     }
-    let known = known.unwrap_or(named);
-    let chosen = |place, named, known| {
-        Ok(match call.memory().word(address + place)? as i64 {
+    let previous = previous.unwrap_or(explicit);
+    let resolve_time = |nsec_offset, explicit, previous| {
+        Ok(match call.memory().read_u64(address + nsec_offset)? as i64 {
             libc::UTIME_NOW => now,
-            libc::UTIME_OMIT => known,
-            _ => named,
+            libc::UTIME_OMIT => previous,
+            _ => explicit,
         })
     };
-    Ok((chosen(8, named.0, known.0)?, chosen(24, named.1, known.1)?))
+    Ok((resolve_time(8, explicit.0, previous.0)?, resolve_time(24, explicit.1, previous.1)?))
 }

@@ -9,97 +9,99 @@ use nix::poll::PollFlags;
 use syscalls::Sysno as S;
 
 use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, Fault};
-use crate::engine::descriptors::{Descriptor, Kind, information};
+use crate::engine::calls::{Action, Call, CallError};
+use crate::engine::descriptors::{Descriptor, Kind, query_fd_info};
 use crate::engine::poll::is_ready;
-use crate::engine::tasks::{After, Wait, Watched};
+use crate::engine::tasks::{ExitAction, Wait, WatchedFd};
 
 /// Who copies: from a descriptor and a place in it, which may be that of the descriptor, to another.
-struct Copied {
-    from: i32,
-    from_place: u64,
-    to: i32,
-    to_place: u64,
-    most: u64,
+struct CopyArgs {
+    fd_in: i32,
+    off_in: u64,
+    fd_out: i32,
+    off_out: u64,
+    len: u64,
 }
 
 impl Engine {
-    pub(crate) fn handle_copy(&mut self, call: &Call) -> Result<Action, Fault> {
+    pub(crate) fn handle_copy(&mut self, call: &Call) -> Result<Action, CallError> {
         let [first, second, third, fourth, fifth, _] = call.args;
-        let copied = match call.number {
+        let copy_args = match call.number {
             S::sendfile => {
-                Copied { from: second as i32, from_place: third, to: first as i32, to_place: 0, most: fourth }
+                CopyArgs { fd_in: second as i32, off_in: third, fd_out: first as i32, off_out: 0, len: fourth }
             }
-            S::tee => Copied { from: first as i32, from_place: 0, to: second as i32, to_place: 0, most: third },
-            _ => Copied { from: first as i32, from_place: second, to: third as i32, to_place: fourth, most: fifth },
+            S::tee => CopyArgs { fd_in: first as i32, off_in: 0, fd_out: second as i32, off_out: 0, len: third },
+            _ => CopyArgs { fd_in: first as i32, off_in: second, fd_out: third as i32, off_out: fourth, len: fifth },
         };
-        let source = self.descriptor(call, copied.from)?;
-        let target = self.descriptor(call, copied.to)?;
+        let source = self.descriptor(call, copy_args.fd_in)?;
+        let target = self.descriptor(call, copy_args.fd_out)?;
         if source.kind == Kind::Random {
             // Its bytes would be the real machine's.
             return Err(Errno::EINVAL.into());
         }
         let mut call = *call;
         if matches!(call.number, S::splice | S::tee) {
-            let flags = if call.number == S::splice { 5 } else { 3 };
-            let waits = call.args[flags] & u64::from(libc::SPLICE_F_NONBLOCK) == 0;
-            if waits && source.kind != Kind::File && !source.nonblocking {
-                let watched = vec![Watched { copy: self.copy(&call, copied.from)?, events: PollFlags::POLLIN }];
+            let flags_index = if call.number == S::splice { 5 } else { 3 };
+            let is_blocking = call.args[flags_index] & u64::from(libc::SPLICE_F_NONBLOCK) == 0;
+            if is_blocking && source.kind != Kind::File && !source.nonblocking {
+                let watched =
+                    vec![WatchedFd { copy: self.copy_descriptor(&call, copy_args.fd_in)?, events: PollFlags::POLLIN }];
                 if !is_ready(&watched) {
                     return Ok(Action::Wait(Wait::Ready(Rc::new(watched)), None));
                 }
             }
-            call.entry = call.with(|args| args[flags] |= u64::from(libc::SPLICE_F_NONBLOCK));
-            if !waits {
+            call.entry = call.with_args(|args| args[flags_index] |= u64::from(libc::SPLICE_F_NONBLOCK));
+            if !is_blocking {
                 return Ok(Action::Kernel);
             }
         }
         match target.kind {
             Kind::File => {
-                let count = copied.most.min(left_in(&call, &copied, &source)?);
-                let place = if copied.to_place == 0 { None } else { Some(call.memory().word(copied.to_place)?) };
-                self.note_write(&call, copied.to, target.inode, place, count, 0)?;
+                let count = copy_args.len.min(max_available_bytes(&call, &copy_args, &source)?);
+                let offset =
+                    if copy_args.off_out == 0 { None } else { Some(call.memory().read_u64(copy_args.off_out)?) };
+                self.prepare_write(&call, copy_args.fd_out, target.inode, offset, count, 0)?;
                 Ok(Action::Kernel)
             }
-            Kind::Output => self.write_when_ready_to(&call, copied.to),
+            Kind::Output => self.write_when_ready_to(&call, copy_args.fd_out),
             _ if target.nonblocking => Ok(Action::Kernel),
-            _ => self.write_when_ready_to(&call, copied.to),
+            _ => self.write_when_ready_to(&call, copy_args.fd_out),
         }
     }
 }
 
 impl Engine {
     /// `vmsplice`: memory goes through a pipe. Whether its pages are moved or copied is not to be seen.
-    pub(crate) fn handle_memory_copy(&mut self, call: &Call) -> Result<Action, Fault> {
-        if !matches!(self.descriptor(call, call.int(0))?.kind, Kind::Pipe | Kind::Output) {
+    pub(crate) fn handle_vmsplice(&mut self, call: &Call) -> Result<Action, CallError> {
+        if !matches!(self.descriptor(call, call.int_arg(0))?.kind, Kind::Pipe | Kind::Output) {
             return Err(Errno::EBADF.into());
         }
-        let writes = information(call, call.int(0), None)?.flags & libc::O_ACCMODE == libc::O_WRONLY;
-        let (number, events) = if writes { (S::writev, PollFlags::POLLOUT) } else { (S::readv, PollFlags::POLLIN) };
+        let is_write = query_fd_info(call, call.int_arg(0), None)?.flags & libc::O_ACCMODE == libc::O_WRONLY;
+        let (number, events) = if is_write { (S::writev, PollFlags::POLLOUT) } else { (S::readv, PollFlags::POLLIN) };
         if call.args[3] & u64::from(libc::SPLICE_F_NONBLOCK) != 0
-            && !is_ready(&[Watched { copy: self.copy(call, call.int(0))?, events }])
+            && !is_ready(&[WatchedFd { copy: self.copy_descriptor(call, call.int_arg(0))?, events }])
         {
             return Err(Errno::EAGAIN.into());
         }
-        let copies = Call { number, entry: call.as_another(number, |_| ()), ..*call };
-        Ok(match self.handle_transfer(&copies)? {
-            Action::Kernel => Action::Then(copies.entry, After::Restore),
+        let vectored_call = Call { number, entry: call.replace_with(number, |_| ()), ..*call };
+        Ok(match self.handle_transfer(&vectored_call)? {
+            Action::Kernel => Action::KernelThen(vectored_call.entry, ExitAction::Restore),
             action => action,
         })
     }
 }
 
 /// How much the source has at most.
-fn left_in(call: &Call, copied: &Copied, source: &Descriptor) -> Result<u64, Fault> {
+fn max_available_bytes(call: &Call, copy_args: &CopyArgs, source: &Descriptor) -> Result<u64, CallError> {
     if source.kind != Kind::File {
         // as much as a pipe holds that somebody made as large as possible
         return Ok(1 << 20);
     }
-    let path = format!("/proc/{}/fd/{}", call.tid, copied.from);
+    let path = format!("/proc/{}/fd/{}", call.tid, copy_args.fd_in);
     let length = fs::metadata(path).map_err(|_| Errno::EBADF)?.len();
-    let place = match copied.from_place {
-        0 => information(call, copied.from, source.copy.as_deref())?.position,
-        address => call.memory().word(address)?,
+    let offset = match copy_args.off_in {
+        0 => query_fd_info(call, copy_args.fd_in, source.copy.as_deref())?.position,
+        address => call.memory().read_u64(address)?,
     };
-    Ok(length.saturating_sub(place))
+    Ok(length.saturating_sub(offset))
 }

@@ -7,7 +7,7 @@ use nix::errno::Errno;
 
 use crate::engine::Engine;
 use crate::engine::calls::Call;
-use crate::engine::vfs::{MountKind, Resolved};
+use crate::engine::vfs::{MountKind, ResolvedPath};
 
 /// The devices through which a program cannot affect the host.
 pub(crate) const HARMLESS_DEVICES: [&str; 6] =
@@ -18,7 +18,7 @@ pub(crate) const TERMINALS: &str = "/dev/pts";
 
 impl Engine {
     /// Refuses to open a device that could affect the host, such as a disk or the user's terminal.
-    pub(super) fn check_device(&self, call: &Call, file: &Resolved) -> Result<(), Errno> {
+    pub(super) fn check_device(&self, call: &Call, file: &ResolvedPath) -> Result<(), Errno> {
         let is_device = file.file_type().is_some_and(|kind| kind.is_char_device() || kind.is_block_device());
         if !is_device || self.nodes[call.node.0].files.mount_kind(&file.logical) == MountKind::Shared {
             return Ok(());

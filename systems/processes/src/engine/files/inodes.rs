@@ -7,19 +7,19 @@ use std::time::Duration;
 #[derive(Debug, Default)]
 pub(crate) struct Inodes {
     /// The inode that programs see.
-    numbers: BTreeMap<(u64, u64), u64>,
-    last: u64,
+    virtual_inodes: BTreeMap<(u64, u64), u64>,
+    assigned_count: u64,
     times: BTreeMap<u64, Times>,
     /// The inode of the host's file for each private copy, by the copy's device and inode.
     originals: BTreeMap<(u64, u64), u64>,
     /// When the cluster began, by the clocks of its machines.
-    pub(crate) date: Duration,
+    pub(crate) start_date: Duration,
 }
 
 /// When a file was changed, by its node's wall clock.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Times {
-    pub(crate) born: Duration,
+    pub(crate) created: Duration,
     pub(crate) modified: Duration,
     /// Reading does not change it, as on most servers' disks.
     pub(crate) accessed: Duration,
@@ -29,29 +29,29 @@ pub(crate) struct Times {
 
 impl Inodes {
     /// The number that programs see: files are counted as they get to know them.
-    pub(crate) fn number(&mut self, device: u64, inode: u64) -> u64 {
-        *self.numbers.entry((device, inode)).or_insert_with(|| {
-            self.last += 1;
+    pub(crate) fn virtual_inode(&mut self, device: u64, inode: u64) -> u64 {
+        *self.virtual_inodes.entry((device, inode)).or_insert_with(|| {
+            self.assigned_count += 1;
             // as far up as on a disk that is in use
-            100_000 + self.last
+            100_000 + self.assigned_count
         })
     }
 
     /// A new file has the inode, which may have been that of another.
-    pub(crate) fn born(&mut self, device: u64, inode: u64, now: Duration) {
-        self.numbers.remove(&(device, inode));
+    pub(crate) fn record_created(&mut self, device: u64, inode: u64, now: Duration) {
+        self.virtual_inodes.remove(&(device, inode));
         self.originals.remove(&(device, inode));
-        self.times.insert(inode, Times { born: now, modified: now, accessed: now, changed: now });
+        self.times.insert(inode, Times { created: now, modified: now, accessed: now, changed: now });
     }
 
     /// Records that a new file is the private copy of a host file, so that it keeps the same number. Both are a device and an inode.
     pub(crate) fn add_copy(&mut self, original: (u64, u64), copy: (u64, u64)) {
-        self.numbers.remove(&copy);
+        self.virtual_inodes.remove(&copy);
         self.originals.remove(&copy);
         self.times.remove(&copy.1);
         // A host file only has a number of the node if it changed after the run began.
-        match self.numbers.get(&original) {
-            Some(&number) => self.numbers.insert(copy, number),
+        match self.virtual_inodes.get(&original) {
+            Some(&number) => self.virtual_inodes.insert(copy, number),
             None => self.originals.insert(copy, original.1),
         };
     }
@@ -62,21 +62,21 @@ impl Inodes {
     }
 
     /// The content changed.
-    pub(crate) fn changed(&mut self, inode: u64, now: Duration) {
-        self.touched(inode, now);
+    pub(crate) fn record_modified(&mut self, inode: u64, now: Duration) {
+        self.record_status_change(inode, now);
         self.times.entry(inode).and_modify(|times| times.modified = now);
     }
 
     /// Something of it changed. A file of which nothing was known is as old as the cluster.
-    pub(crate) fn touched(&mut self, inode: u64, now: Duration) {
-        let date = self.date;
-        let unknown = Times { born: date, modified: date, accessed: date, changed: now };
-        self.times.entry(inode).or_insert(unknown).changed = now;
+    pub(crate) fn record_status_change(&mut self, inode: u64, now: Duration) {
+        let date = self.start_date;
+        let default_times = Times { created: date, modified: date, accessed: date, changed: now };
+        self.times.entry(inode).or_insert(default_times).changed = now;
     }
 
     /// A program says when the file was read and changed.
-    pub(crate) fn set(&mut self, inode: u64, accessed: Duration, modified: Duration, now: Duration) {
-        self.touched(inode, now);
+    pub(crate) fn set_times(&mut self, inode: u64, accessed: Duration, modified: Duration, now: Duration) {
+        self.record_status_change(inode, now);
         self.times.entry(inode).and_modify(|times| (times.accessed, times.modified) = (accessed, modified));
     }
 

@@ -13,25 +13,25 @@ use crate::engine::Engine;
 use crate::engine::calls::Call;
 
 /// What the file's name begins with.
-const NAME: &str = "libstdc++.so";
+const LIBSTDCXX_PREFIX: &str = "libstdc++.so";
 
 /// `cpuid`, and what stands in its place: `xor eax, eax`. A processor whose highest question is 0 has nothing to tell of itself.
-const ASKS: [u8; 2] = [0x0f, 0xa2];
-const NOTHING: [u8; 2] = [0x31, 0xc0];
+const CPUID: [u8; 2] = [0x0f, 0xa2];
+const XOR_EAX_EAX: [u8; 2] = [0x31, 0xc0];
 
 /// So far from the instructions that draw numbers the library asks for them.
-const NEAR: Range<i64> = -512..2048;
+const CPUID_SEARCH_RANGE: Range<i64> = -512..2048;
 
 impl Engine {
     /// The library to open in the place of this one, if it is one that draws numbers by itself.
-    pub(super) fn without_own_numbers(&mut self, call: &Call, path: &Path) -> Option<PathBuf> {
-        if !path.file_name()?.to_str()?.starts_with(NAME) {
+    pub(super) fn patched_library_path(&mut self, call: &Call, path: &Path) -> Option<PathBuf> {
+        if !path.file_name()?.to_str()?.starts_with(LIBSTDCXX_PREFIX) {
             return None;
         }
         let copy =
-            self.host_files.patched_library(path, |index| copy_library(path, &self.folder, index).ok().flatten())?;
-        let (found, wall) = (fs::metadata(&copy).ok()?, self.wall(call));
-        self.node(call).disk.inodes.born(found.dev(), found.ino(), wall);
+            self.host_files.patched_library(path, |index| copy_library(path, &self.dir, index).ok().flatten())?;
+        let (metadata, wall_time) = (fs::metadata(&copy).ok()?, self.wall_time(call));
+        self.node(call).disk.inodes.record_created(metadata.dev(), metadata.ino(), wall_time);
         Some(copy)
     }
 }
@@ -42,8 +42,8 @@ impl Engine {
 fn copy_library(path: &Path, directory: &Path, index: usize) -> io::Result<Option<PathBuf>> {
     let mut library = fs::read(path)?;
     // No program can be run from a folder that was mounted so.
-    let forbidden = statvfs(directory).is_ok_and(|about| about.flags().contains(FsFlags::ST_NOEXEC));
-    if !hide_numbers(&mut library) || forbidden {
+    let is_noexec = statvfs(directory).is_ok_and(|fs_stat| fs_stat.flags().contains(FsFlags::ST_NOEXEC));
+    if !disable_hardware_rng(&mut library) || is_noexec {
         return Ok(None);
     }
     let copy = directory.join(".system").join(format!("library-{index}"));
@@ -52,18 +52,24 @@ fn copy_library(path: &Path, directory: &Path, index: usize) -> io::Result<Optio
 }
 
 /// Whether it draws numbers from the processor, and does not any more.
-fn hide_numbers(library: &mut [u8]) -> bool {
+fn disable_hardware_rng(library: &mut [u8]) -> bool {
     // `rdrand` and `rdseed` of a register
-    let is_draw = |code: &[u8]| matches!(code, [0x0f, 0xc7, 0xf0..=0xff]);
-    let drawn: Vec<i64> =
-        (0_i64..).zip(library.windows(3)).filter(|(_, code)| is_draw(code)).map(|(at, _)| at).collect();
-    let asks: Vec<usize> = library.windows(2).enumerate().filter(|(_, code)| *code == ASKS).map(|(at, _)| at).collect();
-    let is_near = |at: &usize| drawn.iter().any(|drawn| NEAR.contains(&(*at as i64 - drawn)));
-    let asks: Vec<usize> = asks.into_iter().filter(is_near).collect();
-    for at in &asks {
-        library[*at..*at + 2].copy_from_slice(&NOTHING);
+    let is_rng_instruction = |code: &[u8]| matches!(code, [0x0f, 0xc7, 0xf0..=0xff]);
+    let rng_offsets: Vec<i64> = (0_i64..)
+        .zip(library.windows(3))
+        .filter(|(_, code)| is_rng_instruction(code))
+        .map(|(offset, _)| offset)
+        .collect();
+    let cpuid_offsets: Vec<usize> =
+        library.windows(2).enumerate().filter(|(_, code)| *code == CPUID).map(|(offset, _)| offset).collect();
+    let is_near = |offset: &usize| {
+        rng_offsets.iter().any(|rng_offsets| CPUID_SEARCH_RANGE.contains(&(*offset as i64 - rng_offsets)))
+    };
+    let cpuid_offsets: Vec<usize> = cpuid_offsets.into_iter().filter(is_near).collect();
+    for offset in &cpuid_offsets {
+        library[*offset..*offset + 2].copy_from_slice(&XOR_EAX_EAX);
     }
-    !asks.is_empty()
+    !cpuid_offsets.is_empty()
 }
 
 #[cfg(test)]
@@ -71,14 +77,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_library_is_changed_only_where_it_asks_for_such_instructions() {
+    fn patches_only_cpuid_near_rng_instructions() {
         let mut library = vec![0x90; 10_000];
         library[5000..5003].copy_from_slice(&[0x0f, 0xc7, 0xf0]);
-        for at in [1000, 5500, 9000] {
-            library[at..at + 2].copy_from_slice(&ASKS);
+        for offset in [1000, 5500, 9000] {
+            library[offset..offset + 2].copy_from_slice(&CPUID);
         }
-        assert!(hide_numbers(&mut library));
-        assert_eq!([1000, 5500, 9000].map(|at| library[at..at + 2] == NOTHING), [false, true, false]);
-        assert!(!hide_numbers(&mut library) && !hide_numbers(&mut [0x90; 10]));
+        assert!(disable_hardware_rng(&mut library));
+        assert_eq!([1000, 5500, 9000].map(|offset| library[offset..offset + 2] == XOR_EAX_EAX), [false, true, false]);
+        assert!(!disable_hardware_rng(&mut library) && !disable_hardware_rng(&mut [0x90; 10]));
     }
 }

@@ -9,19 +9,19 @@ use nix::unistd::Pid;
 use syscalls::Sysno as S;
 
 use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, Fault};
+use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::output::{OUTPUT, VISIBLE_LOG};
-use crate::engine::tasks::After;
+use crate::engine::tasks::ExitAction;
 use crate::program::NodeId;
 
 impl Engine {
-    pub(super) fn handle_link(&mut self, call: &Call) -> Result<Action, Fault> {
-        Ok(Action::Then(self.translated_registers(call)?, After::Follow(translate_target)))
+    pub(super) fn handle_readlink(&mut self, call: &Call) -> Result<Action, CallError> {
+        Ok(Action::KernelThen(self.translated_registers(call)?, ExitAction::Callback(translate_target)))
     }
 
     /// Returns the target that programs see for a link in `/proc`.
     fn visible_target(&mut self, call: &Call, link: &Path) -> Option<PathBuf> {
-        let (process, thread) = (self.process(call).number, self.tasks.threads[&call.thread].number);
+        let (process, thread) = (self.process(call).virtual_pid, self.tasks.threads[&call.thread].virtual_tid);
         match link.to_str()? {
             "/proc/self" => return Some(process.to_string().into()),
             "/proc/thread-self" => return Some(format!("{process}/task/{thread}").into()),
@@ -35,36 +35,36 @@ impl Engine {
         let (kind, inode) = target.to_str()?.strip_suffix(']')?.split_once(":[")?;
         inode.parse::<u64>().ok()?;
         let metadata = link.metadata().ok()?;
-        Some(format!("{kind}:[{}]", self.node(call).disk.inodes.number(metadata.dev(), metadata.ino())).into())
+        Some(format!("{kind}:[{}]", self.node(call).disk.inodes.virtual_inode(metadata.dev(), metadata.ino())).into())
     }
 
     /// Returns the path by which the programs of a node know the file at a real path.
-    pub(crate) fn visible_path(&self, node: NodeId, real: &Path) -> PathBuf {
-        if let Some(directory) = self.listed_in_place_of(node, real) {
+    pub(crate) fn visible_path(&self, node: NodeId, real_path: &Path) -> PathBuf {
+        if let Some(directory) = self.proc_path_for_listing(node, real_path) {
             return directory;
         }
-        let (files, system) = (&self.nodes[node.0].files, self.nodes[node.0].system_folder());
-        let (logical, _) = files.logical_path(real);
-        match logical.strip_prefix(system).map(Path::to_string_lossy) {
+        let (files, system_dir) = (&self.nodes[node.0].files, self.nodes[node.0].system_dir());
+        let (logical, _) = files.logical_path(real_path);
+        match logical.strip_prefix(system_dir).map(Path::to_string_lossy) {
             Ok(name) if name == OUTPUT => VISIBLE_LOG.into(),
             // A generated file, such as `_proc_meminfo`.
             Ok(name) if name.starts_with('_') => name.replace('_', "/").into(),
             _ if logical.starts_with("/proc") => self.with_visible_ids(&logical),
-            _ => match logical.strip_prefix(&self.folder) {
-                Ok(below_cluster) => Path::new("/").join(below_cluster),
+            _ => match logical.strip_prefix(&self.dir) {
+                Ok(relative_path) => Path::new("/").join(relative_path),
                 Err(_) => files.visible_path(logical),
             },
         }
     }
 
     /// Replaces the real process and thread ids in a path below `/proc`.
-    fn with_visible_ids(&self, real: &Path) -> PathBuf {
+    fn with_visible_ids(&self, real_path: &Path) -> PathBuf {
         let mut visible = PathBuf::new();
-        for name in real {
+        for name in real_path {
             let is_id = visible.as_os_str() == "/proc" || visible.ends_with("task");
             let tid = name.to_str().filter(|_| is_id).and_then(|name| name.parse().ok()).map(Pid::from_raw);
             match tid.and_then(|tid| self.tasks.thread_by_tid(tid)) {
-                Some(thread) => visible.push(thread.number.to_string()),
+                Some(thread) => visible.push(thread.virtual_tid.to_string()),
                 None => visible.push(name),
             }
         }
@@ -73,16 +73,16 @@ impl Engine {
 }
 
 /// Replaces the target that the kernel returned for a link in `/proc`.
-fn translate_target(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, Fault> {
+fn translate_target(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, CallError> {
     if result < 0 {
         return Ok(result);
     }
     let link = engine.real_path_of(call)?;
     let target = link.starts_with("/proc").then(|| engine.visible_target(call, &link)).flatten();
     let Some(target) = target else { return Ok(result) };
-    let buf = if call.number == S::readlink { 1 } else { 2 };
+    let buf_index = if call.number == S::readlink { 1 } else { 2 };
     let target = target.as_os_str().as_bytes();
-    let target = &target[..target.len().min(call.args[buf + 1] as usize)];
-    call.memory().write(call.args[buf], target)?;
+    let target = &target[..target.len().min(call.args[buf_index + 1] as usize)];
+    call.memory().write(call.args[buf_index], target)?;
     Ok(target.len() as i64)
 }

@@ -13,115 +13,116 @@ use nix::unistd::{Pid, Whence, lseek};
 use syscalls::Sysno as S;
 
 use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, Fault};
+use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::descriptors::Kind;
-use crate::engine::files::about::is_made_up;
-use crate::engine::sys::{FOLDER_FD, LINE_FD};
+use crate::engine::files::stat::is_pseudo_fs;
+use crate::engine::sys::{CHANNEL_FD, NODE_DIR_FD};
 use crate::engine::vfs::Layer;
 
 /// One file: its place, its inode, its kind and its name.
 type Entry = (u64, u64, u8, Vec<u8>);
 
 impl Engine {
-    pub(super) fn list(&mut self, call: &Call) -> Result<Action, Fault> {
-        if self.descriptor(call, call.int(0))?.kind != Kind::File {
+    pub(super) fn handle_getdents(&mut self, call: &Call) -> Result<Action, CallError> {
+        if self.descriptor(call, call.int_arg(0))?.kind != Kind::File {
             return Err(Errno::ENOTDIR.into());
         }
-        let copy = self.copy(call, call.int(0))?;
+        let copy = self.copy_descriptor(call, call.int_arg(0))?;
         let start = lseek(&copy, 0, Whence::SeekCur)? as u64;
-        let mut entries = self.entries(call)?;
+        let mut entries = self.directory_entries(call)?;
         entries.retain(|entry| entry.0 > start);
-        let (mut bytes, mut last) = (Vec::new(), start);
+        let (mut bytes, mut last_offset) = (Vec::new(), start);
         // Names with the same place come together: the next call begins behind them.
-        for same in entries.chunk_by(|one, other| one.0 == other.0) {
-            let listed: Vec<u8> = same.iter().flat_map(|entry| record(entry, call.number == S::getdents)).collect();
-            if bytes.len() + listed.len() > call.args[2] as usize {
+        for group in entries.chunk_by(|left, right| left.0 == right.0) {
+            let records: Vec<u8> =
+                group.iter().flat_map(|entry| encode_dirent(entry, call.number == S::getdents)).collect();
+            if bytes.len() + records.len() > call.args[2] as usize {
                 break;
             }
-            bytes.extend(listed);
-            last = same[0].0;
+            bytes.extend(records);
+            last_offset = group[0].0;
         }
         if bytes.is_empty() && !entries.is_empty() {
             return Err(Errno::EINVAL.into());
         }
-        lseek(&copy, last as i64, Whence::SeekSet)?;
+        lseek(&copy, last_offset as i64, Whence::SeekSet)?;
         call.memory().write(call.args[1], &bytes)?;
-        Ok(Action::Answer(bytes.len() as i64))
+        Ok(Action::Return(bytes.len() as i64))
     }
 
     /// What a program finds in a folder that it has open.
-    fn entries(&mut self, call: &Call) -> Result<Vec<Entry>, Errno> {
-        let errno = |error: std::io::Error| error.raw_os_error().map_or(Errno::EIO, Errno::from_raw);
-        let path = PathBuf::from(format!("/proc/{}/fd/{}", call.tid, call.int(0)));
-        let device = path.metadata().map_err(errno)?.dev();
-        let real = fs::read_link(&path).map_err(errno)?;
+    fn directory_entries(&mut self, call: &Call) -> Result<Vec<Entry>, Errno> {
+        let to_errno = |error: std::io::Error| error.raw_os_error().map_or(Errno::EIO, Errno::from_raw);
+        let path = PathBuf::from(format!("/proc/{}/fd/{}", call.tid, call.int_arg(0)));
+        let device = path.metadata().map_err(to_errno)?.dev();
+        let real_path = fs::read_link(&path).map_err(to_errno)?;
         let node = &self.nodes[call.node.0];
         // Directories of the cluster that are in no private layer are generated, so their real inodes differ from run to run.
-        let is_in_cluster = real.starts_with(&self.folder);
+        let is_in_cluster = real_path.starts_with(&self.dir);
         let mut entries = Vec::new();
-        for (place, name) in (1..).zip([".", ".."]) {
-            let inode = path.join(name).metadata().map_err(errno)?.ino();
-            entries.push(((place, inode, libc::DT_DIR, name.as_bytes().to_vec()), is_in_cluster));
+        for (offset, name) in (1..).zip([".", ".."]) {
+            let inode = path.join(name).metadata().map_err(to_errno)?.ino();
+            entries.push(((offset, inode, libc::DT_DIR, name.as_bytes().to_vec()), is_in_cluster));
         }
-        let is_generated = self.listed_in_place_of(call.node, &real).is_some();
-        for (name, listed) in node.files.list(&path, &real).map_err(errno)? {
-            let is_private = listed.layer == Layer::Private || is_generated;
-            if is_private && listed.inode == node.log_inode {
+        let is_generated = self.proc_path_for_listing(call.node, &real_path).is_some();
+        for (name, child) in node.files.list(&path, &real_path).map_err(to_errno)? {
+            let is_private = child.layer == Layer::Private || is_generated;
+            if is_private && child.inode == node.log_inode {
                 continue;
             }
-            let Some(name) = self.listed(call, &real, name.into_encoded_bytes()) else { continue };
-            entries.push(((place(&name), listed.inode, kind_of(listed.file_type), name), is_private));
+            let Some(name) = self.visible_entry_name(call, &real_path, name.into_encoded_bytes()) else { continue };
+            entries.push(((dir_offset(&name), child.inode, dirent_type(child.file_type), name), is_private));
         }
-        entries.sort_by(|((one, .., one_name), _), ((other, .., other_name), _)| {
-            (one, one_name).cmp(&(other, other_name))
+        entries.sort_by(|((left, .., left_name), _), ((right, .., right_name), _)| {
+            (left, left_name).cmp(&(right, right_name))
         });
-        let private_device = self.folder.metadata().map_err(errno)?.dev();
+        let private_device = self.dir.metadata().map_err(to_errno)?.dev();
         let inodes = &mut self.node(call).disk.inodes;
-        let with_visible_inode = |((place, inode, kind, name), is_private): (Entry, bool)| {
+        let with_visible_inode = |((offset, inode, kind, name), is_private): (Entry, bool)| {
             let inode = if is_private {
-                inodes.original(private_device, inode).unwrap_or_else(|| inodes.number(private_device, inode))
-            } else if is_made_up(device) {
-                place
+                inodes.original(private_device, inode).unwrap_or_else(|| inodes.virtual_inode(private_device, inode))
+            } else if is_pseudo_fs(device) {
+                offset
             } else {
                 inode
             };
-            (place, inode, kind, name)
+            (offset, inode, kind, name)
         };
         Ok(entries.into_iter().map(with_visible_inode).collect())
     }
 
     /// A name in this folder as programs see it; `None` for processes of others, and for what the engine has open in a program.
-    fn listed(&self, call: &Call, folder: &Path, name: Vec<u8>) -> Option<Vec<u8>> {
+    fn visible_entry_name(&self, call: &Call, dir: &Path, name: Vec<u8>) -> Option<Vec<u8>> {
         let number = std::str::from_utf8(&name).ok().and_then(|name| name.parse::<i32>().ok());
-        let (Ok(below), Some(number)) = (folder.strip_prefix("/proc"), number) else { return Some(name) };
-        if below.ends_with("fd") || below.ends_with("fdinfo") {
-            return (!(FOLDER_FD..=LINE_FD).contains(&number)).then_some(name);
+        let (Ok(proc_subpath), Some(number)) = (dir.strip_prefix("/proc"), number) else { return Some(name) };
+        if proc_subpath.ends_with("fd") || proc_subpath.ends_with("fdinfo") {
+            return (!(NODE_DIR_FD..=CHANNEL_FD).contains(&number)).then_some(name);
         }
-        if below.as_os_str().is_empty() || below.ends_with("task") {
+        if proc_subpath.as_os_str().is_empty() || proc_subpath.ends_with("task") {
             let thread = self.tasks.thread_by_tid(Pid::from_raw(number))?;
-            return (thread.node == call.node).then(|| thread.number.to_string().into_bytes());
+            return (thread.node == call.node).then(|| thread.virtual_tid.to_string().into_bytes());
         }
         Some(name)
     }
 }
 
 /// An entry as the call has it: the older one has the kind at the end.
-fn record((place, inode, kind, name): &Entry, is_old: bool) -> Vec<u8> {
+fn encode_dirent((offset, inode, kind, name): &Entry, is_legacy: bool) -> Vec<u8> {
     let length = (20 + name.len()).next_multiple_of(8);
-    let mut record = [inode.to_le_bytes(), place.to_le_bytes()].concat();
+    let mut record = [inode.to_le_bytes(), offset.to_le_bytes()].concat();
     record.extend((length as u16).to_le_bytes());
-    if !is_old {
+    if !is_legacy {
         record.push(*kind);
     }
     record.extend(name);
     record.resize(length, 0);
-    if is_old {
+    if is_legacy {
         record[length - 1] = *kind;
     }
     record
 }
 
-fn kind_of(kind: FileType) -> u8 {
+fn dirent_type(kind: FileType) -> u8 {
     match kind {
         kind if kind.is_file() => libc::DT_REG,
         kind if kind.is_dir() => libc::DT_DIR,
@@ -136,14 +137,16 @@ fn kind_of(kind: FileType) -> u8 {
 
 /// The place of a name, behind those of the folder itself and of its parent. Numbers come last, in their order. 31 bits are a place in a
 /// folder on every filesystem.
-fn place(name: &[u8]) -> u64 {
-    const HALF: u64 = 1 << 30;
-    let number =
-        std::str::from_utf8(name).ok().and_then(|name| name.parse::<u64>().ok()).filter(|&number| number < HALF);
-    number.map_or_else(|| 3 + hash(name) % (HALF - 3), |number| HALF + number)
+fn dir_offset(name: &[u8]) -> u64 {
+    const NUMERIC_BASE: u64 = 1 << 30;
+    let number = std::str::from_utf8(name)
+        .ok()
+        .and_then(|name| name.parse::<u64>().ok())
+        .filter(|&number| number < NUMERIC_BASE);
+    number.map_or_else(|| 3 + fnv1a(name) % (NUMERIC_BASE - 3), |number| NUMERIC_BASE + number)
 }
 
 /// FNV-1a.
-pub(super) fn hash(name: &[u8]) -> u64 {
+pub(super) fn fnv1a(name: &[u8]) -> u64 {
     name.iter().fold(0xcbf2_9ce4_8422_2325, |hash: u64, &byte| (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3))
 }

@@ -6,19 +6,19 @@ use nix::libc;
 use syscalls::Sysno as S;
 
 use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, Fault};
-use crate::engine::tasks::After;
+use crate::engine::calls::{Action, Call, CallError};
+use crate::engine::tasks::ExitAction;
 
 /// Who waits for a lock tries to get it after this time, and ever more seldom, up to the longest one: a server that stands by for one
 /// that has the lock would else hold up the time of all.
-const FIRST_TRY: Duration = Duration::from_millis(1);
-const LONGEST: Duration = Duration::from_millis(100);
+const MIN_RETRY_DELAY: Duration = Duration::from_millis(1);
+const MAX_RETRY_DELAY: Duration = Duration::from_millis(100);
 
 /// Since when a thread has waited for a lock, and when it tries again.
 #[derive(Debug)]
-pub(crate) struct Trying {
-    since: Duration,
-    next: Duration,
+pub(crate) struct LockWait {
+    waiting_since: Duration,
+    next_attempt: Duration,
 }
 
 /// The commands of `fcntl` that take or test a lock or a lease.
@@ -33,41 +33,42 @@ const LOCK_COMMANDS: [i32; 7] = [
 ];
 
 /// Where a `struct flock` has the process that holds the lock.
-const OWNER: u64 = 24;
+const L_PID_OFFSET: u64 = 24;
 
 impl Engine {
-    pub(crate) fn handle_lock(&mut self, call: &Call) -> Result<Action, Fault> {
-        let command = (call.number == S::fcntl).then(|| call.int(1));
+    pub(crate) fn handle_lock(&mut self, call: &Call) -> Result<Action, CallError> {
+        let command = (call.number == S::fcntl).then(|| call.int_arg(1));
         if command.is_none_or(|command| LOCK_COMMANDS.contains(&command)) {
             self.reopen_for_lock(call)?;
         }
         match command {
-            Some(libc::F_GETLK) => Ok(Action::Then(call.entry, After::Follow(found))),
+            Some(libc::F_GETLK) => Ok(Action::KernelThen(call.entry, ExitAction::Callback(translate_lock_owner))),
             _ => self.handle_descriptor(call),
         }
     }
 
     /// When a thread tries again that did not get its lock.
-    pub(crate) fn next_try(&mut self, call: &Call) -> Duration {
+    pub(crate) fn next_lock_attempt(&mut self, call: &Call) -> Duration {
         let now = self.nodes[call.node.0].clock.since_start();
-        let tries = &mut self.node(call).disk.tries;
+        let waiters = &mut self.node(call).disk.lock_waiters;
         // Whoever got the lock since, or gave up, begins anew.
-        let known = tries.get(&call.thread).filter(|trying| now.saturating_sub(trying.next) < FIRST_TRY);
-        let since = known.map_or(now, |trying| trying.since);
-        let next = now + (now.saturating_sub(since) / 16).clamp(FIRST_TRY, LONGEST);
-        tries.retain(|_, trying| trying.next >= now);
-        tries.insert(call.thread, Trying { since, next });
-        next
+        let current_wait =
+            waiters.get(&call.thread).filter(|wait| now.saturating_sub(wait.next_attempt) < MIN_RETRY_DELAY);
+        let waiting_since = current_wait.map_or(now, |wait| wait.waiting_since);
+        let next_attempt = now + (now.saturating_sub(waiting_since) / 16).clamp(MIN_RETRY_DELAY, MAX_RETRY_DELAY);
+        waiters.retain(|_, wait| wait.next_attempt >= now);
+        waiters.insert(call.thread, LockWait { waiting_since, next_attempt });
+        next_attempt
     }
 }
 
 /// The kernel says which process has the lock, by its real number.
-fn found(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, Fault> {
-    let (memory, owner) = (call.memory(), call.args[2] + OWNER);
+fn translate_lock_owner(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, CallError> {
+    let (memory, l_pid_address) = (call.memory(), call.args[2] + L_PID_OFFSET);
     if result == 0 {
-        let real = memory.half(owner)? as i32;
-        if let Some(process) = engine.tasks.processes.values().find(|process| process.pid.as_raw() == real) {
-            memory.write(owner, &process.number.to_le_bytes())?;
+        let host_pid = memory.read_u32(l_pid_address)? as i32;
+        if let Some(process) = engine.tasks.processes.values().find(|process| process.pid.as_raw() == host_pid) {
+            memory.write(l_pid_address, &process.virtual_pid.to_le_bytes())?;
         }
     }
     Ok(result)

@@ -11,33 +11,33 @@ use nix::libc;
 use syscalls::Sysno as S;
 
 use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, Fault};
-use crate::engine::descriptors::{Information, information};
+use crate::engine::calls::{Action, Call, CallError};
+use crate::engine::descriptors::{FdInfo, query_fd_info};
 use crate::engine::vfs::{Access, Layer, MountKind};
 
 impl Engine {
     /// Handles the calls that set or remove an extended attribute of an open file.
-    pub(crate) fn handle_descriptor_attribute(&mut self, call: &Call) -> Result<Action, Fault> {
-        self.reopen_privately(call, call.int(0))?;
+    pub(crate) fn handle_descriptor_attribute(&mut self, call: &Call) -> Result<Action, CallError> {
+        self.reopen_privately(call, call.int_arg(0))?;
         Ok(Action::Kernel)
     }
 
     /// Prepares a descriptor for a lock. Files that cannot be copied, such as devices, are locked in place.
-    pub(crate) fn reopen_for_lock(&mut self, call: &Call) -> Result<(), Fault> {
-        match self.reopen_privately(call, call.int(0)) {
-            Err(Fault::Answer(_)) => Ok(()),
+    pub(crate) fn reopen_for_lock(&mut self, call: &Call) -> Result<(), CallError> {
+        match self.reopen_privately(call, call.int_arg(0)) {
+            Err(CallError::Errno(_)) => Ok(()),
             result => result,
         }
     }
 
     /// Makes a descriptor refer to the private copy of its file. Other descriptors for the same file keep reading the host's version.
-    pub(crate) fn reopen_privately(&mut self, call: &Call, fd: i32) -> Result<(), Fault> {
-        let real = fs::read_link(format!("/proc/{}/fd/{fd}", call.tid)).map_err(|_| Errno::EBADF)?;
+    pub(crate) fn reopen_privately(&mut self, call: &Call, fd: i32) -> Result<(), CallError> {
+        let real_path = fs::read_link(format!("/proc/{}/fd/{fd}", call.tid)).map_err(|_| Errno::EBADF)?;
         let files = &self.nodes[call.node.0].files;
-        let (logical, layer) = files.logical_path(&real);
-        let has_host_path = real.is_absolute()
-            && !real.as_os_str().as_bytes().ends_with(b" (deleted)")
-            && !real.starts_with(self.nodes[call.node.0].system_folder());
+        let (logical, layer) = files.logical_path(&real_path);
+        let has_host_path = real_path.is_absolute()
+            && !real_path.as_os_str().as_bytes().ends_with(b" (deleted)")
+            && !real_path.starts_with(self.nodes[call.node.0].system_dir());
         if layer == Layer::Private || !has_host_path || files.mount_kind(&logical) == MountKind::Shared {
             return Ok(());
         }
@@ -46,20 +46,20 @@ impl Engine {
         if copy.layer() == Layer::Host {
             return Ok(());
         }
-        let Information { flags, position, .. } = information(call, fd, None)?;
-        let path = self.node(call).clock.try_note(&[copy.path().as_os_str().as_bytes(), &[0]].concat())?;
-        let reopened = self.run_syscall(call, S::open, [path, flags as u64, 0])?;
+        let FdInfo { flags, position, .. } = query_fd_info(call, fd, None)?;
+        let path = self.node(call).clock.try_write_scratch(&[copy.path().as_os_str().as_bytes(), &[0]].concat())?;
+        let new_fd = self.run_syscall(call, S::open, [path, flags as u64, 0])?;
         if position > 0 {
-            self.run_syscall(call, S::lseek, [reopened, position, libc::SEEK_SET as u64])?;
+            self.run_syscall(call, S::lseek, [new_fd, position, libc::SEEK_SET as u64])?;
         }
-        self.run_syscall(call, S::dup3, [reopened, fd as u64, (flags & libc::O_CLOEXEC) as u64])?;
-        self.run_syscall(call, S::close, [reopened, 0, 0])?;
+        self.run_syscall(call, S::dup3, [new_fd, fd as u64, (flags & libc::O_CLOEXEC) as u64])?;
+        self.run_syscall(call, S::close, [new_fd, 0, 0])?;
         self.process(call).descriptors.remove(&fd);
         Ok(())
     }
 
-    fn run_syscall(&mut self, call: &Call, number: S, [first, second, third]: [u64; 3]) -> Result<u64, Fault> {
-        let result = self.call_first(call, number.id() as u64, [first, second, third, 0, 0, 0])?;
+    fn run_syscall(&mut self, call: &Call, number: S, [first, second, third]: [u64; 3]) -> Result<u64, CallError> {
+        let result = self.inject_syscall(call, number.id() as u64, [first, second, third, 0, 0, 0])?;
         u64::try_from(result).map_err(|_| Errno::from_raw(-result as i32).into())
     }
 }

@@ -3,18 +3,18 @@
 use std::path::{Path, PathBuf};
 
 use crate::engine::Engine;
-use crate::engine::vfs::{Layer, Resolved};
+use crate::engine::vfs::{Layer, ResolvedPath};
 
 /// These files differ from run to run. The linker's cache only tells where libraries are, and the libraries themselves are recorded.
-const IGNORED: [&str; 4] = ["/proc", "/sys", "/dev", "/etc/ld.so.cache"];
+const IGNORED_PATHS: [&str; 4] = ["/proc", "/sys", "/dev", "/etc/ld.so.cache"];
 
 impl Engine {
     /// Records a file that a program opens.
-    pub(super) fn record_source(&mut self, file: &Resolved) {
+    pub(super) fn record_source(&mut self, file: &ResolvedPath) {
         let path = &file.logical;
         if file.layer() == Layer::Host
             && file.is_regular_file()
-            && !IGNORED.iter().any(|ignored| path.starts_with(ignored))
+            && !IGNORED_PATHS.iter().any(|ignored| path.starts_with(ignored))
         {
             self.host_files.record_read(path);
         }
@@ -22,7 +22,7 @@ impl Engine {
 
     /// Returns the host files that programs have opened: executables, libraries, and any other file outside the cluster directory.
     pub fn files_read(&self) -> Vec<PathBuf> {
-        let is_host_file = |path: &&Path| !path.starts_with(&self.folder) && path.is_file();
+        let is_host_file = |path: &&Path| !path.starts_with(&self.dir) && path.is_file();
         self.host_files.paths_read().filter(is_host_file).map(Path::to_path_buf).collect()
     }
 }

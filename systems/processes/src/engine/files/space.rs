@@ -3,15 +3,15 @@
 use std::os::unix::fs::MetadataExt;
 
 use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, Fault};
-use crate::engine::files::about::is_made_up;
-use crate::engine::tasks::After;
-use crate::engine::vfs::NODE;
+use crate::engine::calls::{Action, Call, CallError};
+use crate::engine::files::stat::is_pseudo_fs;
+use crate::engine::tasks::ExitAction;
+use crate::engine::vfs::NODE_DIR;
 
 /// Every node has a disk of 64 GiB, of which half is in use before its programs write anything.
-const BLOCKS: u64 = 16 << 20;
-const BLOCK: u64 = 4096;
-const FILES: u64 = 4 << 20;
+const TOTAL_BLOCKS: u64 = 16 << 20;
+const BLOCK_SIZE: u64 = 4096;
+const TOTAL_INODES: u64 = 4 << 20;
 
 /// What `f_type` says of ext4 and of tmpfs.
 const EXT4: u64 = 0xef53;
@@ -20,7 +20,7 @@ const TMPFS: u64 = 0x0102_1994;
 /// The filesystems of every node, as `/proc/self/mountinfo` has them.
 const MOUNTS: [(&str, &str, &str, &str); 6] = [
     ("8:2", "/", "ext4", "/dev/sda2"),
-    ("8:1", NODE, "ext4", "/dev/sda1"),
+    ("8:1", NODE_DIR, "ext4", "/dev/sda1"),
     ("0:20", "/proc", "proc", "proc"),
     ("0:21", "/sys", "sysfs", "sysfs"),
     ("0:22", "/dev", "devtmpfs", "devtmpfs"),
@@ -28,19 +28,19 @@ const MOUNTS: [(&str, &str, &str, &str); 6] = [
 ];
 
 /// What a file says that lists the filesystems; `None` for any other.
-pub(super) fn mounts(path: &[u8]) -> Option<String> {
+pub(super) fn mount_table(path: &[u8]) -> Option<String> {
     let lines: Vec<String> = match path {
         b"/proc/self/mountinfo" => {
-            let line = |((device, folder, kind, source), number): (&(&str, &str, &str, &str), i32)| {
-                format!("{number} 21 {device} / {folder} rw,relatime - {kind} {source} rw\n")
+            let format_line = |((device, mount_point, fs_type, source), mount_id): (&(&str, &str, &str, &str), i32)| {
+                format!("{mount_id} 21 {device} / {mount_point} rw,relatime - {fs_type} {source} rw\n")
             };
-            MOUNTS.iter().zip(21..).map(line).collect()
+            MOUNTS.iter().zip(21..).map(format_line).collect()
         }
         b"/proc/mounts" | b"/proc/self/mounts" | b"/etc/mtab" => {
-            let line = |(_, folder, kind, source): &(&str, &str, &str, &str)| {
-                format!("{source} {folder} {kind} rw,relatime 0 0\n")
+            let format_line = |(_, mount_point, fs_type, source): &(&str, &str, &str, &str)| {
+                format!("{source} {mount_point} {fs_type} rw,relatime 0 0\n")
             };
-            MOUNTS.iter().map(line).collect()
+            MOUNTS.iter().map(format_line).collect()
         }
         _ => return None,
     };
@@ -48,39 +48,40 @@ pub(super) fn mounts(path: &[u8]) -> Option<String> {
 }
 
 impl Engine {
-    pub(super) fn handle_space(&mut self, call: &Call) -> Result<Action, Fault> {
+    pub(super) fn handle_statfs(&mut self, call: &Call) -> Result<Action, CallError> {
         let registers = self.translated_registers(call)?;
-        Ok(Action::Then(registers, After::Follow(rewrite_answer)))
+        Ok(Action::KernelThen(registers, ExitAction::Callback(rewrite_statfs)))
     }
 
     /// The blocks that files of the node take.
-    fn blocks_used(&mut self, call: &Call) -> Result<u64, Fault> {
+    fn blocks_used(&mut self, call: &Call) -> Result<u64, CallError> {
         let node = self.node(call);
-        Ok(node.files()?.iter().map(|(_, found)| found.len().div_ceil(BLOCK)).sum())
+        Ok(node.list_files()?.iter().map(|(_, metadata)| metadata.len().div_ceil(BLOCK_SIZE)).sum())
     }
 }
 
 /// The kernel found the filesystem.
-fn rewrite_answer(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, Fault> {
+fn rewrite_statfs(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, CallError> {
     if result != 0 {
         return Ok(result);
     }
     let path = engine.real_path_of(call)?;
-    let Ok(found) = path.metadata() else { return Ok(result) };
-    let real = path.canonicalize().unwrap_or_default();
+    let Ok(metadata) = path.metadata() else { return Ok(result) };
+    let real_path = path.canonicalize().unwrap_or_default();
     // What the kernel makes up has no space at all.
-    if is_made_up(found.dev()) {
+    if is_pseudo_fs(metadata.dev()) {
         return Ok(result);
     }
-    let (kind, blocks, free) = if engine.node(call).is_in_memory(&real) {
+    let (fs_type, blocks, free) = if engine.node(call).is_in_memory(&real_path) {
         // half of the machine's memory
         (TMPFS, 1 << 20, 1 << 20)
     } else {
         let used = engine.blocks_used(call)?;
-        let free = if engine.node(call).disk.is_full() { 0 } else { (BLOCKS / 2).saturating_sub(used) };
-        (EXT4, BLOCKS, free)
+        let free = if engine.node(call).disk.is_full() { 0 } else { (TOTAL_BLOCKS / 2).saturating_sub(used) };
+        (EXT4, TOTAL_BLOCKS, free)
     };
-    let words = [kind, BLOCK, blocks, free, free, FILES, FILES / 2, 1, 255, BLOCK, 0x20, 0, 0, 0, 0];
+    let words =
+        [fs_type, BLOCK_SIZE, blocks, free, free, TOTAL_INODES, TOTAL_INODES / 2, 1, 255, BLOCK_SIZE, 0x20, 0, 0, 0, 0];
     call.memory().write_words(call.args[1], &words)?;
     Ok(result)
 }

@@ -11,31 +11,31 @@ use nix::errno::Errno;
 use nix::libc;
 
 use crate::engine::calls::Call;
-use crate::engine::identity::USER;
+use crate::engine::identity::VIRTUAL_UID;
 use crate::engine::ipc::queues::Queue;
 use crate::engine::ipc::segments::Segment;
-use crate::engine::ipc::semaphores::Set;
+use crate::engine::ipc::semaphores::SemaphoreSet;
 use crate::engine::tasks::ThreadId;
 
 /// What a node has of them until it loses its power.
 #[derive(Debug, Default)]
 pub(crate) struct Ipc {
-    sets: Table<Set>,
+    semaphore_sets: Table<SemaphoreSet>,
     queues: Table<Queue>,
     segments: Table<Segment>,
     /// Threads that wait: one whose set or queue is removed learns it.
-    waiting: BTreeMap<ThreadId, i32>,
+    waiters: BTreeMap<ThreadId, i32>,
 }
 
 #[derive(Debug)]
 struct Table<T> {
-    all: BTreeMap<i32, Object<T>>,
-    last: i32,
+    objects: BTreeMap<i32, Object<T>>,
+    last_id: i32,
 }
 
 impl<T> Default for Table<T> {
     fn default() -> Table<T> {
-        Table { all: BTreeMap::new(), last: -1 }
+        Table { objects: BTreeMap::new(), last_id: -1 }
     }
 }
 
@@ -43,53 +43,53 @@ impl<T> Default for Table<T> {
 struct Object<T> {
     key: i32,
     mode: u32,
-    changed: Duration,
-    it: T,
+    ctime: Duration,
+    inner: T,
 }
 
 impl<T> Table<T> {
-    fn has(&self, key: i32) -> bool {
-        key != libc::IPC_PRIVATE && self.all.values().any(|object| object.key == key)
+    fn contains_key(&self, key: i32) -> bool {
+        key != libc::IPC_PRIVATE && self.objects.values().any(|object| object.key == key)
     }
 
     /// `semget`, `msgget`, `shmget`: the number of what has this key, or of a new one.
-    fn get(
+    fn get_or_create(
         &mut self,
         key: i32,
         flags: i32,
-        wall: Duration,
-        new: impl FnOnce() -> Result<T, Errno>,
+        wall_time: Duration,
+        create: impl FnOnce() -> Result<T, Errno>,
     ) -> Result<i32, Errno> {
-        let known = self.all.iter().find(|(_, object)| key != libc::IPC_PRIVATE && object.key == key);
-        if let Some((&id, _)) = known {
+        let existing = self.objects.iter().find(|(_, object)| key != libc::IPC_PRIVATE && object.key == key);
+        if let Some((&id, _)) = existing {
             let exclusive = libc::IPC_CREAT | libc::IPC_EXCL;
             return if flags & exclusive == exclusive { Err(Errno::EEXIST) } else { Ok(id) };
         }
         if key != libc::IPC_PRIVATE && flags & libc::IPC_CREAT == 0 {
             return Err(Errno::ENOENT);
         }
-        let object = Object { key, mode: flags as u32 & 0o777, changed: wall, it: new()? };
-        self.last += 1;
-        self.all.insert(self.last, object);
-        Ok(self.last)
+        let object = Object { key, mode: flags as u32 & 0o777, ctime: wall_time, inner: create()? };
+        self.last_id += 1;
+        self.objects.insert(self.last_id, object);
+        Ok(self.last_id)
     }
 
     fn find(&mut self, id: i32) -> Result<&mut Object<T>, Errno> {
-        self.all.get_mut(&id).ok_or(Errno::EINVAL)
+        self.objects.get_mut(&id).ok_or(Errno::EINVAL)
     }
 }
 
 impl<T> Object<T> {
     /// The `ipc_perm` with which both descriptions begin.
     fn permissions(&self) -> [u64; 6] {
-        let (key, user) = (u64::from(self.key as u32), u64::from(USER));
+        let (key, user) = (u64::from(self.key as u32), u64::from(VIRTUAL_UID));
         [key | user << 32, user | user << 32, user | u64::from(self.mode) << 32, 0, 0, 0]
     }
 
     /// `IPC_SET`: the permissions, which nobody but the user has to ask.
-    fn set(&mut self, call: &Call, address: u64, wall: Duration) -> Result<(), Errno> {
-        self.mode = call.memory().half(address + 20)? & 0o777;
-        self.changed = wall;
+    fn set_permissions(&mut self, call: &Call, address: u64, wall_time: Duration) -> Result<(), Errno> {
+        self.mode = call.memory().read_u32(address + 20)? & 0o777;
+        self.ctime = wall_time;
         Ok(())
     }
 }

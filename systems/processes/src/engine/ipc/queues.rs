@@ -8,142 +8,149 @@ use nix::libc;
 use syscalls::Sysno as S;
 
 use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, Fault};
+use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::tasks::{ThreadId, Wait};
 
 /// The longest message, and what a queue holds unless somebody says otherwise.
-const LONGEST_BYTES: u64 = 8192;
-const ROOM_BYTES: u64 = 16384;
+const MAX_MESSAGE_BYTES: u64 = 8192;
+const DEFAULT_CAPACITY_BYTES: u64 = 16384;
 
 #[derive(Debug)]
 pub(super) struct Queue {
     messages: VecDeque<(i64, Vec<u8>)>,
-    room_bytes: u64,
-    sent: (Duration, i32),
-    received: (Duration, i32),
+    capacity_bytes: u64,
+    last_send: (Duration, i32),
+    last_receive: (Duration, i32),
 }
 
 impl Queue {
-    fn bytes(&self) -> u64 {
+    fn used_bytes(&self) -> u64 {
         self.messages.iter().map(|(_, text)| text.len() as u64).sum()
     }
 
     fn has_room(&self, bytes: u64) -> bool {
-        self.bytes() + bytes <= self.room_bytes && self.messages.len() as u64 <= self.room_bytes
+        self.used_bytes() + bytes <= self.capacity_bytes && self.messages.len() as u64 <= self.capacity_bytes
     }
 
     /// The place of the message that a receiver of this kind gets.
-    fn wanted(&self, kind: i64, flags: i32) -> Option<usize> {
-        let kinds = || self.messages.iter().map(|(kind, _)| *kind);
-        match kind {
+    fn find_message(&self, msgtyp: i64, flags: i32) -> Option<usize> {
+        let types = || self.messages.iter().map(|(msgtyp, _)| *msgtyp);
+        match msgtyp {
             0 => (!self.messages.is_empty()).then_some(0),
-            1.. => kinds().position(|it| (it == kind) == (flags & libc::MSG_EXCEPT == 0)),
+            1.. => types().position(|mtype| (mtype == msgtyp) == (flags & libc::MSG_EXCEPT == 0)),
             _ => {
-                let least = kinds().min().filter(|&least| least <= kind.saturating_neg())?;
-                kinds().position(|it| it == least)
+                let lowest_type = types().min().filter(|&lowest_type| lowest_type <= msgtyp.saturating_neg())?;
+                types().position(|mtype| mtype == lowest_type)
             }
         }
     }
 }
 
 impl Engine {
-    pub(crate) fn handle_queues(&mut self, call: &Call) -> Result<Action, Fault> {
-        let wall = self.wall(call);
-        let number = self.process(call).number;
+    pub(crate) fn handle_queues(&mut self, call: &Call) -> Result<Action, CallError> {
+        let wall_time = self.wall_time(call);
+        let pid = self.process(call).virtual_pid;
         if call.number == S::msgget {
-            let none = (Duration::ZERO, 0);
-            let new = || Ok(Queue { messages: VecDeque::new(), room_bytes: ROOM_BYTES, sent: none, received: none });
-            return Ok(Action::Answer(i64::from(self.node(call).ipc.queues.get(
-                call.int(0),
-                call.int(1),
-                wall,
-                new,
+            let never = (Duration::ZERO, 0);
+            let create = || {
+                Ok(Queue {
+                    messages: VecDeque::new(),
+                    capacity_bytes: DEFAULT_CAPACITY_BYTES,
+                    last_send: never,
+                    last_receive: never,
+                })
+            };
+            return Ok(Action::Return(i64::from(self.node(call).ipc.queues.get_or_create(
+                call.int_arg(0),
+                call.int_arg(1),
+                wall_time,
+                create,
             )?)));
         }
         if call.number == S::msgctl {
-            return self.control_queue(call, wall);
+            return self.handle_msgctl(call, wall_time);
         }
-        let (id, address, size, memory) = (call.int(0), call.args[1], call.args[2], call.memory());
+        let (id, address, size, memory) = (call.int_arg(0), call.args[1], call.args[2], call.memory());
         let node = self.node(call);
-        let waited = node.ipc.waiting.remove(&call.thread);
+        let previous_wait = node.ipc.waiters.remove(&call.thread);
         let queue = match node.ipc.queues.find(id) {
-            Err(_) if waited.is_some() => return Err(Errno::EIDRM.into()),
-            found => &mut found?.it,
+            Err(_) if previous_wait.is_some() => return Err(Errno::EIDRM.into()),
+            lookup => &mut lookup?.inner,
         };
-        let flags = call.int(if call.number == S::msgsnd { 3 } else { 4 });
-        let answer = if call.number == S::msgsnd {
-            let kind = memory.word(address)? as i64;
-            if kind < 1 || size > LONGEST_BYTES {
+        let flags = call.int_arg(if call.number == S::msgsnd { 3 } else { 4 });
+        let result = if call.number == S::msgsnd {
+            let mtype = memory.read_u64(address)? as i64;
+            if mtype < 1 || size > MAX_MESSAGE_BYTES {
                 return Err(Errno::EINVAL.into());
             }
             queue.has_room(size).then_some(()).map(|()| {
-                queue.messages.push_back((kind, memory.bytes(address + 8, size as usize)?));
-                queue.sent = (wall, number);
+                queue.messages.push_back((mtype, memory.read_bytes(address + 8, size as usize)?));
+                queue.last_send = (wall_time, pid);
                 Ok::<u64, Errno>(0)
             })
         } else {
-            queue.wanted(call.args[3] as i64, flags).map(|place| {
-                let length = queue.messages[place].1.len() as u64;
+            queue.find_message(call.args[3] as i64, flags).map(|index| {
+                let length = queue.messages[index].1.len() as u64;
                 if length > size && flags & libc::MSG_NOERROR == 0 {
                     return Err(Errno::E2BIG);
                 }
-                let (kind, text) = queue.messages.remove(place).expect("the entry was looked up above");
-                let kept = length.min(size);
-                memory.write(address, &[&kind.to_le_bytes()[..], &text[..kept as usize]].concat())?;
-                queue.received = (wall, number);
-                Ok(kept)
+                let (mtype, text) = queue.messages.remove(index).expect("the entry was looked up above");
+                let copied_bytes = length.min(size);
+                memory.write(address, &[&mtype.to_le_bytes()[..], &text[..copied_bytes as usize]].concat())?;
+                queue.last_receive = (wall_time, pid);
+                Ok(copied_bytes)
             })
         };
-        match answer {
-            Some(answer) => {
+        match result {
+            Some(result) => {
                 node.may_be_ready = true;
-                Ok(Action::Answer(answer? as i64))
+                Ok(Action::Return(result? as i64))
             }
             None if flags & libc::IPC_NOWAIT != 0 => {
                 Err(if call.number == S::msgsnd { Errno::EAGAIN } else { Errno::ENOMSG }.into())
             }
             None => {
-                node.ipc.waiting.insert(call.thread, id);
-                Ok(Action::Wait(Wait::Until(may_go_on), None))
+                node.ipc.waiters.insert(call.thread, id);
+                Ok(Action::Wait(Wait::Until(can_resume), None))
             }
         }
     }
 
-    fn control_queue(&mut self, call: &Call, wall: Duration) -> Result<Action, Fault> {
-        let (id, address) = (call.int(0), call.args[2]);
+    fn handle_msgctl(&mut self, call: &Call, wall_time: Duration) -> Result<Action, CallError> {
+        let (id, address) = (call.int_arg(0), call.args[2]);
         let node = self.node(call);
         let object = node.ipc.queues.find(id)?;
-        match call.int(1) {
+        match call.int_arg(1) {
             libc::IPC_RMID => {
-                node.ipc.queues.all.remove(&id);
+                node.ipc.queues.objects.remove(&id);
                 node.may_be_ready = true;
             }
             libc::IPC_SET => {
-                object.set(call, address, wall)?;
-                object.it.room_bytes = call.memory().word(address + 88)?;
+                object.set_permissions(call, address, wall_time)?;
+                object.inner.capacity_bytes = call.memory().read_u64(address + 88)?;
                 node.may_be_ready = true;
             }
             libc::IPC_STAT => {
-                let queue = &object.it;
-                let times = [queue.sent.0, queue.received.0, object.changed].map(|time| time.as_secs());
-                let by = queue.sent.1 as u64 | (queue.received.1 as u64) << 32;
-                let counts = [queue.bytes(), queue.messages.len() as u64, queue.room_bytes, by, 0, 0];
+                let queue = &object.inner;
+                let times = [queue.last_send.0, queue.last_receive.0, object.ctime].map(|time| time.as_secs());
+                let last_pids = queue.last_send.1 as u64 | (queue.last_receive.1 as u64) << 32;
+                let counts = [queue.used_bytes(), queue.messages.len() as u64, queue.capacity_bytes, last_pids, 0, 0];
                 call.memory().write_words(address, &[&object.permissions()[..], &times, &counts].concat())?;
             }
             _ => return Err(Errno::EINVAL.into()),
         }
-        Ok(Action::Answer(0))
+        Ok(Action::Return(0))
     }
 }
 
 /// Whether there is room for what a thread sends, or a message that it wants, or its queue is gone.
-fn may_go_on(engine: &Engine, id: ThreadId) -> bool {
+fn can_resume(engine: &Engine, id: ThreadId) -> bool {
     let thread = &engine.tasks.threads[&id];
     let ipc = &engine.nodes[thread.node.0].ipc;
-    let Some(queue) = ipc.waiting.get(&id).and_then(|queue| ipc.queues.all.get(queue)) else { return true };
-    let (number, args) = crate::engine::processor::call(&thread.entry);
+    let Some(queue) = ipc.waiters.get(&id).and_then(|queue| ipc.queues.objects.get(queue)) else { return true };
+    let (number, args) = crate::engine::processor::decode_syscall(&thread.entry_registers);
     if number == S::msgsnd.id() as u64 {
-        return queue.it.has_room(args[2]);
+        return queue.inner.has_room(args[2]);
     }
-    queue.it.wanted(args[3] as i64, args[4] as i32).is_some()
+    queue.inner.find_message(args[3] as i64, args[4] as i32).is_some()
 }

@@ -8,123 +8,139 @@ use nix::libc;
 use syscalls::Sysno as S;
 
 use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, Fault};
+use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::processor;
 use crate::engine::sys;
-use crate::engine::tasks::After;
+use crate::engine::tasks::ExitAction;
 
 /// In the mode of a segment that goes when nobody uses it any more.
-const REMOVED: u32 = 0o1000;
+const SHM_DEST: u32 = 0o1000;
 
 #[derive(Debug)]
 pub(super) struct Segment {
     /// The kernel's number for it.
-    kernel: i32,
-    bytes: u64,
-    maker: i32,
-    attached: Duration,
-    detached: Duration,
+    host_id: i32,
+    size_bytes: u64,
+    creator_pid: i32,
+    attach_time: Duration,
+    detach_time: Duration,
     /// The process that attached or detached it last.
-    user: i32,
+    last_pid: i32,
     /// Where processes had it at some time.
-    places: BTreeSet<u64>,
+    attach_addresses: BTreeSet<u64>,
 }
 
 impl Drop for Segment {
     fn drop(&mut self) {
-        sys::remove_segment(self.kernel);
+        sys::remove_segment(self.host_id);
     }
 }
 
 impl Engine {
-    pub(crate) fn handle_segments(&mut self, call: &Call) -> Result<Action, Fault> {
+    pub(crate) fn handle_segments(&mut self, call: &Call) -> Result<Action, CallError> {
         let segments = &mut self.node(call).ipc.segments;
-        segments.all.retain(|_, object| object.mode & REMOVED == 0 || sys::segment_users(object.it.kernel).is_some());
+        segments
+            .objects
+            .retain(|_, object| object.mode & SHM_DEST == 0 || sys::shm_attach_count(object.inner.host_id).is_some());
         match call.number {
             S::shmget => {
-                let [key, bytes, flags, ..] = call.args;
+                let [key, size_bytes, flags, ..] = call.args;
                 let key = key as i32;
-                if segments.has(key) {
-                    let id = segments.get(key, flags as i32, Duration::ZERO, || Err(Errno::ENOENT))?;
-                    let is_larger = bytes > segments.find(id)?.it.bytes;
-                    return if is_larger { Err(Errno::EINVAL.into()) } else { Ok(Action::Answer(i64::from(id))) };
+                if segments.contains_key(key) {
+                    let id = segments.get_or_create(key, flags as i32, Duration::ZERO, || Err(Errno::ENOENT))?;
+                    let is_larger = size_bytes > segments.find(id)?.inner.size_bytes;
+                    return if is_larger { Err(Errno::EINVAL.into()) } else { Ok(Action::Return(i64::from(id))) };
                 }
                 if key != libc::IPC_PRIVATE && flags as i32 & libc::IPC_CREAT == 0 {
                     return Err(Errno::ENOENT.into());
                 }
-                let private = [libc::IPC_PRIVATE as u64, bytes, flags, 0, 0, 0];
-                Ok(Action::Then(replaced(call, private), After::Follow(made)))
+                let private_args = [libc::IPC_PRIVATE as u64, size_bytes, flags, 0, 0, 0];
+                Ok(Action::KernelThen(with_arguments(call, private_args), ExitAction::Callback(finish_shmget)))
             }
             S::shmat => {
-                let kernel = segments.find(call.int(0))?.it.kernel;
+                let host_id = segments.find(call.int_arg(0))?.inner.host_id;
                 let [_, address, flags, ..] = call.args;
-                Ok(Action::Then(replaced(call, [kernel as u64, address, flags, 0, 0, 0]), After::Follow(attached)))
+                Ok(Action::KernelThen(
+                    with_arguments(call, [host_id as u64, address, flags, 0, 0, 0]),
+                    ExitAction::Callback(finish_shmat),
+                ))
             }
-            S::shmdt => Ok(Action::Then(call.entry, After::Follow(detached))),
-            _ => self.control_segment(call),
+            S::shmdt => Ok(Action::KernelThen(call.entry, ExitAction::Callback(finish_shmdt))),
+            _ => self.handle_shmctl(call),
         }
     }
 
-    fn control_segment(&mut self, call: &Call) -> Result<Action, Fault> {
-        let (id, address, wall) = (call.int(0), call.args[2], self.wall(call));
+    fn handle_shmctl(&mut self, call: &Call) -> Result<Action, CallError> {
+        let (id, address, wall_time) = (call.int_arg(0), call.args[2], self.wall_time(call));
         let object = self.node(call).ipc.segments.find(id)?;
-        match call.int(1) {
+        match call.int_arg(1) {
             libc::IPC_RMID => {
-                (object.key, object.mode) = (libc::IPC_PRIVATE, object.mode | REMOVED);
-                sys::remove_segment(object.it.kernel);
+                (object.key, object.mode) = (libc::IPC_PRIVATE, object.mode | SHM_DEST);
+                sys::remove_segment(object.inner.host_id);
             }
-            libc::IPC_SET => object.set(call, address, wall)?,
+            libc::IPC_SET => object.set_permissions(call, address, wall_time)?,
             libc::IPC_STAT => {
-                let segment = &object.it;
-                let times = [segment.attached, segment.detached, object.changed].map(|time| time.as_secs());
-                let by = u64::from(segment.maker as u32) | u64::from(segment.user as u32) << 32;
-                let users = sys::segment_users(segment.kernel).unwrap_or_default();
-                let words = [&object.permissions()[..], &[segment.bytes], &times, &[by, users, 0, 0]].concat();
+                let segment = &object.inner;
+                let times = [segment.attach_time, segment.detach_time, object.ctime].map(|time| time.as_secs());
+                let pids = u64::from(segment.creator_pid as u32) | u64::from(segment.last_pid as u32) << 32;
+                let attach_count = sys::shm_attach_count(segment.host_id).unwrap_or_default();
+                let words =
+                    [&object.permissions()[..], &[segment.size_bytes], &times, &[pids, attach_count, 0, 0]].concat();
                 call.memory().write_words(address, &words)?;
             }
             // Nothing is ever swapped out.
             libc::SHM_LOCK | libc::SHM_UNLOCK => {}
             _ => return Err(Errno::EINVAL.into()),
         }
-        Ok(Action::Answer(0))
+        Ok(Action::Return(0))
     }
 }
 
-fn replaced(call: &Call, arguments: [u64; 6]) -> processor::Registers {
-    processor::replaced(&call.entry, call.number.id() as u64, arguments)
+fn with_arguments(call: &Call, arguments: [u64; 6]) -> processor::Registers {
+    processor::replace_syscall(&call.entry, call.number.id() as u64, arguments)
 }
 
 /// The kernel has made a segment: its number is the next of the node.
-fn made(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, Fault> {
+fn finish_shmget(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, CallError> {
     if result < 0 {
         return Ok(result);
     }
-    let (wall, maker) = (engine.wall(call), engine.process(call).number);
-    let [key, bytes, flags, ..] = call.args;
-    let new = || {
-        let (kernel, never) = (result as i32, Duration::ZERO);
-        Ok(Segment { kernel, bytes, maker, attached: never, detached: never, user: 0, places: BTreeSet::new() })
+    let (wall_time, creator_pid) = (engine.wall_time(call), engine.process(call).virtual_pid);
+    let [key, size_bytes, flags, ..] = call.args;
+    let create = || {
+        let (host_id, never) = (result as i32, Duration::ZERO);
+        Ok(Segment {
+            host_id,
+            size_bytes,
+            creator_pid,
+            attach_time: never,
+            detach_time: never,
+            last_pid: 0,
+            attach_addresses: BTreeSet::new(),
+        })
     };
-    Ok(i64::from(engine.node(call).ipc.segments.get(key as i32, flags as i32, wall, new)?))
+    Ok(i64::from(engine.node(call).ipc.segments.get_or_create(key as i32, flags as i32, wall_time, create)?))
 }
 
-fn attached(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, Fault> {
-    let (wall, user) = (engine.wall(call), engine.process(call).number);
+fn finish_shmat(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, CallError> {
+    let (wall_time, last_pid) = (engine.wall_time(call), engine.process(call).virtual_pid);
     if !(-4095..0).contains(&result) {
-        let segment = &mut engine.node(call).ipc.segments.find(call.int(0))?.it;
-        (segment.attached, segment.user) = (wall, user);
-        segment.places.insert(result as u64);
+        let segment = &mut engine.node(call).ipc.segments.find(call.int_arg(0))?.inner;
+        (segment.attach_time, segment.last_pid) = (wall_time, last_pid);
+        segment.attach_addresses.insert(result as u64);
     }
     Ok(result)
 }
 
 /// A child has the segments of its parent at the same places, without having attached them.
 #[expect(clippy::unnecessary_wraps, reason = "every result handler returns a Result")]
-fn detached(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, Fault> {
-    let (wall, user) = (engine.wall(call), engine.process(call).number);
-    let mut segments = engine.node(call).ipc.segments.all.values_mut().map(|object| &mut object.it);
-    if let Some(segment) = segments.find(|segment| segment.places.contains(&call.args[0])).filter(|_| result == 0) {
-        (segment.detached, segment.user) = (wall, user);
+fn finish_shmdt(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, CallError> {
+    let (wall_time, last_pid) = (engine.wall_time(call), engine.process(call).virtual_pid);
+    let mut segments = engine.node(call).ipc.segments.objects.values_mut().map(|object| &mut object.inner);
+    if let Some(segment) =
+        segments.find(|segment| segment.attach_addresses.contains(&call.args[0])).filter(|_| result == 0)
+    {
+        (segment.detach_time, segment.last_pid) = (wall_time, last_pid);
     }
     Ok(result)
 }

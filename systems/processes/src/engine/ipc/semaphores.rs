@@ -7,13 +7,13 @@ use nix::libc;
 use syscalls::Sysno as S;
 
 use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, Fault};
+use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::tasks::{ProcessId, ThreadId, Wait};
 
 /// The largest value, and what a set and a call have at most.
-const MOST: i32 = 32767;
-const MOST_IN_SET: u64 = 32000;
-const MOST_STEPS: u64 = 500;
+const MAX_VALUE: i32 = 32767;
+const MAX_SEMAPHORES_PER_SET: u64 = 32000;
+const MAX_OPS_PER_CALL: u64 = 500;
 
 const GETPID: i32 = 11;
 const GETVAL: i32 = 12;
@@ -24,39 +24,39 @@ const SETVAL: i32 = 16;
 const SETALL: i32 = 17;
 
 #[derive(Debug)]
-pub(super) struct Set {
+pub(super) struct SemaphoreSet {
     semaphores: Vec<Semaphore>,
-    used: Duration,
+    last_op_time: Duration,
 }
 
 #[derive(Clone, Debug, Default)]
 struct Semaphore {
     value: i32,
     /// The process that changed it last.
-    by: i32,
+    last_pid: i32,
     /// What is given back when a process ends (`SEM_UNDO`).
     undo: Vec<(ProcessId, i32)>,
 }
 
 /// A step of `semop`.
 #[derive(Clone, Copy, Debug)]
-struct Step {
-    semaphore: usize,
-    change: i32,
+struct SemOp {
+    sem_num: usize,
+    sem_op: i32,
     flags: i32,
 }
 
-impl Set {
+impl SemaphoreSet {
     /// The values after all steps, or the first that has to wait.
-    fn after(&self, steps: &[Step]) -> Result<Result<Vec<i32>, Step>, Errno> {
+    fn try_apply(&self, ops: &[SemOp]) -> Result<Result<Vec<i32>, SemOp>, Errno> {
         let mut values: Vec<i32> = self.semaphores.iter().map(|semaphore| semaphore.value).collect();
-        for step in steps {
-            let value = values.get_mut(step.semaphore).ok_or(Errno::EFBIG)?;
-            if (step.change == 0 && *value != 0) || *value + step.change < 0 {
-                return Ok(Err(*step));
+        for op in ops {
+            let value = values.get_mut(op.sem_num).ok_or(Errno::EFBIG)?;
+            if (op.sem_op == 0 && *value != 0) || *value + op.sem_op < 0 {
+                return Ok(Err(*op));
             }
-            *value += step.change;
-            if *value > MOST {
+            *value += op.sem_op;
+            if *value > MAX_VALUE {
                 return Err(Errno::ERANGE);
             }
         }
@@ -65,188 +65,197 @@ impl Set {
 }
 
 impl Engine {
-    pub(crate) fn handle_semaphores(&mut self, call: &Call) -> Result<Action, Fault> {
+    pub(crate) fn handle_semaphores(&mut self, call: &Call) -> Result<Action, CallError> {
         self.undo_semaphores(call);
-        let wall = self.wall(call);
+        let wall_time = self.wall_time(call);
         match call.number {
             S::semget => {
-                let count = call.args[1];
-                let sets = &mut self.node(call).ipc.sets;
-                let new = || match count {
-                    1..=MOST_IN_SET => {
-                        Ok(Set { semaphores: vec![Semaphore::default(); count as usize], used: Duration::ZERO })
-                    }
+                let nsems = call.args[1];
+                let sets = &mut self.node(call).ipc.semaphore_sets;
+                let create = || match nsems {
+                    1..=MAX_SEMAPHORES_PER_SET => Ok(SemaphoreSet {
+                        semaphores: vec![Semaphore::default(); nsems as usize],
+                        last_op_time: Duration::ZERO,
+                    }),
                     _ => Err(Errno::EINVAL),
                 };
-                let id = sets.get(call.int(0), call.int(2), wall, new)?;
-                if count > sets.find(id)?.it.semaphores.len() as u64 {
+                let id = sets.get_or_create(call.int_arg(0), call.int_arg(2), wall_time, create)?;
+                if nsems > sets.find(id)?.inner.semaphores.len() as u64 {
                     return Err(Errno::EINVAL.into());
                 }
-                Ok(Action::Answer(i64::from(id)))
+                Ok(Action::Return(i64::from(id)))
             }
-            S::semctl => self.control_semaphores(call, wall),
-            _ => self.change_semaphores(call, wall),
+            S::semctl => self.handle_semctl(call, wall_time),
+            _ => self.handle_semop(call, wall_time),
         }
     }
 
     /// Gives back what processes that have ended took.
     fn undo_semaphores(&mut self, call: &Call) {
         let processes = &self.tasks.processes;
-        for set in self.nodes[call.node.0].ipc.sets.all.values_mut() {
-            for semaphore in &mut set.it.semaphores {
-                let (kept, undone) =
+        for set in self.nodes[call.node.0].ipc.semaphore_sets.objects.values_mut() {
+            for semaphore in &mut set.inner.semaphores {
+                let (remaining, to_undo) =
                     std::mem::take(&mut semaphore.undo).into_iter().partition(|(id, _)| processes.contains_key(id));
-                semaphore.undo = kept;
-                let undone: Vec<(ProcessId, i32)> = undone;
-                for (_, change) in undone {
-                    semaphore.value = (semaphore.value + change).clamp(0, MOST);
+                semaphore.undo = remaining;
+                let to_undo: Vec<(ProcessId, i32)> = to_undo;
+                for (_, adjustment) in to_undo {
+                    semaphore.value = (semaphore.value + adjustment).clamp(0, MAX_VALUE);
                 }
             }
         }
     }
 
-    fn change_semaphores(&mut self, call: &Call, wall: Duration) -> Result<Action, Fault> {
-        let steps = steps(call)?;
-        let (process, number) = (call.process, self.process(call).number);
+    fn handle_semop(&mut self, call: &Call, wall_time: Duration) -> Result<Action, CallError> {
+        let ops = ops_from_call(call)?;
+        let (process, pid) = (call.process, self.process(call).virtual_pid);
         let ipc = &mut self.nodes[call.node.0].ipc;
-        let waited = ipc.waiting.remove(&call.thread);
-        let set = match ipc.sets.find(call.int(0)) {
-            Err(_) if waited.is_some() => return Err(Errno::EIDRM.into()),
-            found => &mut found?.it,
+        let previous_wait = ipc.waiters.remove(&call.thread);
+        let set = match ipc.semaphore_sets.find(call.int_arg(0)) {
+            Err(_) if previous_wait.is_some() => return Err(Errno::EIDRM.into()),
+            lookup => &mut lookup?.inner,
         };
-        match set.after(&steps)? {
+        match set.try_apply(&ops)? {
             Ok(values) => {
                 for (semaphore, value) in set.semaphores.iter_mut().zip(values) {
                     semaphore.value = value;
                 }
-                for step in &steps {
-                    let semaphore = &mut set.semaphores[step.semaphore];
-                    semaphore.by = number;
-                    if step.flags & libc::SEM_UNDO != 0 {
-                        semaphore.undo.push((process, -step.change));
+                for op in &ops {
+                    let semaphore = &mut set.semaphores[op.sem_num];
+                    semaphore.last_pid = pid;
+                    if op.flags & libc::SEM_UNDO != 0 {
+                        semaphore.undo.push((process, -op.sem_op));
                     }
                 }
-                set.used = wall;
+                set.last_op_time = wall_time;
                 self.node(call).may_be_ready = true;
-                Ok(Action::Answer(0))
+                Ok(Action::Return(0))
             }
-            Err(step) if step.flags & libc::IPC_NOWAIT != 0 => Err(Errno::EAGAIN.into()),
+            Err(op) if op.flags & libc::IPC_NOWAIT != 0 => Err(Errno::EAGAIN.into()),
             Err(_) => {
-                ipc.waiting.insert(call.thread, call.int(0));
-                let time = if call.number == S::semtimedop { call.args[3] } else { 0 };
-                let deadline = match time {
+                ipc.waiters.insert(call.thread, call.int_arg(0));
+                let timeout_address = if call.number == S::semtimedop { call.args[3] } else { 0 };
+                let deadline = match timeout_address {
                     0 => None,
-                    address => Some(self.deadline(call, call.memory().timespec(address)?)),
+                    address => Some(self.deadline(call, call.memory().read_timespec(address)?)),
                 };
-                Ok(Action::Wait(Wait::Until(may_go_on), deadline))
+                Ok(Action::Wait(Wait::Until(can_resume), deadline))
             }
         }
     }
 
-    fn control_semaphores(&mut self, call: &Call, wall: Duration) -> Result<Action, Fault> {
-        let [_, at, _, argument, ..] = call.args;
-        let (id, command, memory) = (call.int(0), call.int(2), call.memory());
+    fn handle_semctl(&mut self, call: &Call, wall_time: Duration) -> Result<Action, CallError> {
+        let [_, semnum, _, argument, ..] = call.args;
+        let (id, command, memory) = (call.int_arg(0), call.int_arg(2), call.memory());
         if matches!(command, GETNCNT | GETZCNT) {
-            return self.count_waiting(call, id, at as usize, command == GETZCNT);
+            return self.count_semaphore_waiters(call, id, semnum as usize, command == GETZCNT);
         }
-        let number = self.process(call).number;
+        let pid = self.process(call).virtual_pid;
         let node = self.node(call);
-        let object = node.ipc.sets.find(id)?;
-        if matches!(command, GETPID | GETVAL | SETVAL) && at >= object.it.semaphores.len() as u64 {
+        let object = node.ipc.semaphore_sets.find(id)?;
+        if matches!(command, GETPID | GETVAL | SETVAL) && semnum >= object.inner.semaphores.len() as u64 {
             return Err(Errno::EINVAL.into());
         }
-        let answer = match command {
+        let result = match command {
             libc::IPC_RMID => {
-                node.ipc.sets.all.remove(&id);
+                node.ipc.semaphore_sets.objects.remove(&id);
                 node.may_be_ready = true;
                 0
             }
-            libc::IPC_SET => object.set(call, argument, wall).map(|()| 0)?,
+            libc::IPC_SET => object.set_permissions(call, argument, wall_time).map(|()| 0)?,
             libc::IPC_STAT => {
-                let times = [object.it.used.as_secs(), 0, object.changed.as_secs(), 0];
-                let count = [object.it.semaphores.len() as u64, 0, 0];
+                let times = [object.inner.last_op_time.as_secs(), 0, object.ctime.as_secs(), 0];
+                let count = [object.inner.semaphores.len() as u64, 0, 0];
                 memory.write_words(argument, &[&object.permissions()[..], &times, &count].concat())?;
                 0
             }
-            GETPID => object.it.semaphores[at as usize].by,
-            GETVAL => object.it.semaphores[at as usize].value,
+            GETPID => object.inner.semaphores[semnum as usize].last_pid,
+            GETVAL => object.inner.semaphores[semnum as usize].value,
             GETALL => {
-                let values = object.it.semaphores.iter().flat_map(|semaphore| (semaphore.value as u16).to_le_bytes());
+                let values =
+                    object.inner.semaphores.iter().flat_map(|semaphore| (semaphore.value as u16).to_le_bytes());
                 memory.write(argument, &values.collect::<Vec<u8>>())?;
                 0
             }
             SETVAL | SETALL => {
-                let count = object.it.semaphores.len();
+                let count = object.inner.semaphores.len();
                 let values: Vec<(usize, i32)> = if command == SETVAL {
-                    vec![(at as usize, argument as i32)]
+                    vec![(semnum as usize, argument as i32)]
                 } else {
-                    let bytes = memory.bytes(argument, count * 2)?;
+                    let bytes = memory.read_bytes(argument, count * 2)?;
                     bytes
                         .chunks_exact(2)
-                        .map(|two| i32::from(u16::from_le_bytes([two[0], two[1]])))
+                        .map(|pair| i32::from(u16::from_le_bytes([pair[0], pair[1]])))
                         .enumerate()
                         .collect()
                 };
-                if values.iter().any(|(_, value)| !(0..=MOST).contains(value)) {
+                if values.iter().any(|(_, value)| !(0..=MAX_VALUE).contains(value)) {
                     return Err(Errno::ERANGE.into());
                 }
-                for (at, value) in values {
+                for (semnum, value) in values {
                     // What was to be undone is so now.
-                    object.it.semaphores[at] = Semaphore { value, by: number, undo: Vec::new() };
+                    object.inner.semaphores[semnum] = Semaphore { value, last_pid: pid, undo: Vec::new() };
                 }
-                object.changed = wall;
+                object.ctime = wall_time;
                 node.may_be_ready = true;
                 0
             }
             _ => return Err(Errno::EINVAL.into()),
         };
-        Ok(Action::Answer(i64::from(answer)))
+        Ok(Action::Return(i64::from(result)))
     }
 
     /// How many threads wait until a semaphore grows, or until it is zero.
-    fn count_waiting(&mut self, call: &Call, id: i32, at: usize, for_zero: bool) -> Result<Action, Fault> {
+    fn count_semaphore_waiters(
+        &mut self,
+        call: &Call,
+        id: i32,
+        semnum: usize,
+        for_zero: bool,
+    ) -> Result<Action, CallError> {
         let ipc = &self.nodes[call.node.0].ipc;
-        let set = &ipc.sets.all.get(&id).ok_or(Errno::EINVAL)?.it;
-        let waits_here = |thread: &ThreadId| {
-            let step = self.waiting_step(*thread, set);
-            step.is_some_and(|step| step.semaphore == at && (step.change == 0) == for_zero)
+        let set = &ipc.semaphore_sets.objects.get(&id).ok_or(Errno::EINVAL)?.inner;
+        let is_waiter = |thread: &ThreadId| {
+            let op = self.blocking_semaphore_op(*thread, set);
+            op.is_some_and(|op| op.sem_num == semnum && (op.sem_op == 0) == for_zero)
         };
-        let count = ipc.waiting.iter().filter(|(thread, of)| **of == id && waits_here(thread)).count();
-        Ok(Action::Answer(count as i64))
+        let count = ipc.waiters.iter().filter(|(thread, set_id)| **set_id == id && is_waiter(thread)).count();
+        Ok(Action::Return(count as i64))
     }
 
     /// The step for which a thread waits; `None` if it need not.
-    fn waiting_step(&self, thread: ThreadId, set: &Set) -> Option<Step> {
+    fn blocking_semaphore_op(&self, thread: ThreadId, set: &SemaphoreSet) -> Option<SemOp> {
         let thread = self.tasks.threads.get(&thread)?;
-        let (_, args) = crate::engine::processor::call(&thread.entry);
-        let steps = read_steps(crate::engine::memory::Memory(thread.tid), args[1], args[2]).ok()?;
-        set.after(&steps).ok()?.err()
+        let (_, args) = crate::engine::processor::decode_syscall(&thread.entry_registers);
+        let ops = read_ops(crate::engine::memory::Memory(thread.tid), args[1], args[2]).ok()?;
+        set.try_apply(&ops).ok()?.err()
     }
 }
 
 /// Whether a thread that waits has something to do: all its steps can be made, or its set is gone, or a process has ended that gives back.
-fn may_go_on(engine: &Engine, id: ThreadId) -> bool {
+fn can_resume(engine: &Engine, id: ThreadId) -> bool {
     let ipc = &engine.nodes[engine.tasks.threads[&id].node.0].ipc;
-    let Some(set) = ipc.waiting.get(&id).and_then(|set| ipc.sets.all.get(set)) else { return true };
-    let mut undo = set.it.semaphores.iter().flat_map(|semaphore| &semaphore.undo);
-    undo.any(|(process, _)| !engine.tasks.processes.contains_key(process)) || engine.waiting_step(id, &set.it).is_none()
+    let Some(set) = ipc.waiters.get(&id).and_then(|set| ipc.semaphore_sets.objects.get(set)) else { return true };
+    let mut undo = set.inner.semaphores.iter().flat_map(|semaphore| &semaphore.undo);
+    undo.any(|(process, _)| !engine.tasks.processes.contains_key(process))
+        || engine.blocking_semaphore_op(id, &set.inner).is_none()
 }
 
-fn steps(call: &Call) -> Result<Vec<Step>, Errno> {
-    read_steps(call.memory(), call.args[1], call.args[2])
+fn ops_from_call(call: &Call) -> Result<Vec<SemOp>, Errno> {
+    read_ops(call.memory(), call.args[1], call.args[2])
 }
 
-fn read_steps(memory: crate::engine::memory::Memory, address: u64, count: u64) -> Result<Vec<Step>, Errno> {
-    match count {
+fn read_ops(memory: crate::engine::memory::Memory, sops: u64, nsops: u64) -> Result<Vec<SemOp>, Errno> {
+    match nsops {
         0 => return Err(Errno::EINVAL),
-        1..=MOST_STEPS => {}
+        1..=MAX_OPS_PER_CALL => {}
         _ => return Err(Errno::E2BIG),
     }
-    let bytes = memory.bytes(address, count as usize * 6)?;
-    let step = |six: &[u8]| Step {
-        semaphore: usize::from(u16::from_le_bytes([six[0], six[1]])),
-        change: i32::from(i16::from_le_bytes([six[2], six[3]])),
-        flags: i32::from(i16::from_le_bytes([six[4], six[5]])),
+    let bytes = memory.read_bytes(sops, nsops as usize * 6)?;
+    let parse_op = |sembuf: &[u8]| SemOp {
+        sem_num: usize::from(u16::from_le_bytes([sembuf[0], sembuf[1]])),
+        sem_op: i32::from(i16::from_le_bytes([sembuf[2], sembuf[3]])),
+        flags: i32::from(i16::from_le_bytes([sembuf[4], sembuf[5]])),
     };
-    Ok(bytes.chunks_exact(6).map(step).collect())
+    Ok(bytes.chunks_exact(6).map(parse_op).collect())
 }

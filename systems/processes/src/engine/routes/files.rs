@@ -21,7 +21,7 @@ pub(super) const ROUTES: &[(Handler, &[S])] = &[
     (Engine::handle_file, &[getcwd, open, openat, openat2, creat, fsync, fdatasync, sync, syncfs, sync_file_range, msync, truncate, ftruncate,
         fallocate, stat, lstat, fstat, newfstatat, statx, statfs, fstatfs, getdents, getdents64, utime, utimes, utimensat,
         futimesat, inotify_add_watch, mmap, readlink, readlinkat, chmod, fchmod, fchmodat, chown, lchown, fchown, fchownat]),
-    (Engine::handle_name, &[mkdir, mkdirat, mknod, mknodat, rmdir, rename, renameat, renameat2, link, linkat, symlink, symlinkat, unlink,
+    (Engine::handle_dir_op, &[mkdir, mkdirat, mknod, mknodat, rmdir, rename, renameat, renameat2, link, linkat, symlink, symlinkat, unlink,
         unlinkat]),
     (Engine::handle_access, &[access, faccessat, faccessat2]),
     (Engine::handle_path, &[chdir, getxattr, lgetxattr, listxattr, llistxattr, setxattr, lsetxattr, removexattr, lremovexattr]),

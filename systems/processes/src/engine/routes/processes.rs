@@ -4,8 +4,8 @@ use syscalls::Sysno::{self as S, *};
 
 use super::Handler;
 use crate::engine::Engine;
-use crate::engine::calls::{forbidden, missing};
-use crate::engine::identity::{handle_prctl, handle_user};
+use crate::engine::calls::{fail_with_enosys, fail_with_eperm};
+use crate::engine::identity::{handle_credentials, handle_prctl};
 
 #[rustfmt::skip]
 pub(super) const KERNEL: &[S] = &[
@@ -25,7 +25,7 @@ pub(super) const ROUTES: &[(Handler, &[S])] = &[
     (Engine::handle_timer, &[setitimer, getitimer, alarm, timer_create, timer_settime, timer_gettime, timer_getoverrun, timer_delete,
         timerfd_create, timerfd_settime, timerfd_gettime]),
     (Engine::handle_futex, &[futex, futex_waitv, sched_yield]),
-    (handle_user, &[getuid, geteuid, getgid, getegid, getgroups, getresuid, getresgid, setuid, setgid, setreuid, setregid, setresuid,
+    (handle_credentials, &[getuid, geteuid, getgid, getegid, getgroups, getresuid, getresgid, setuid, setgid, setreuid, setregid, setresuid,
         setresgid, setgroups, setfsuid, setfsgid, capget, capset]),
     (Engine::handle_identity, &[getpid, getppid, gettid, set_tid_address, pidfd_open, getpgrp, getpgid, setpgid, getsid, setsid, fork,
         vfork, clone, clone3, prlimit64, sched_getaffinity, sched_setaffinity, sched_setscheduler, sched_setparam, sched_getattr,
@@ -33,20 +33,20 @@ pub(super) const ROUTES: &[(Handler, &[S])] = &[
     (Engine::handle_wait, &[wait4, waitid]),
     (handle_prctl, &[prctl]),
     (Engine::handle_uname, &[uname]),
-    (Engine::handle_filter, &[seccomp]),
-    (Engine::handle_action, &[rt_sigaction]),
+    (Engine::handle_seccomp, &[seccomp]),
+    (Engine::handle_sigaction, &[rt_sigaction]),
     (Engine::handle_signal, &[kill, pidfd_send_signal, tkill, tgkill, rt_sigqueueinfo, rt_tgsigqueueinfo, pause, rt_sigsuspend,
         rt_sigtimedwait, signalfd, signalfd4]),
     (Engine::handle_machine, &[getrandom, getcpu, sysinfo, exit, exit_group, io_uring_setup, rseq, userfaultfd, perf_event_open, bpf,
         landlock_create_ruleset, fanotify_init, io_setup]),
-    (forbidden, &[syslog, vhangup, pivot_root, chroot, acct, mount, umount2, swapon, swapoff, reboot, sethostname, setdomainname, iopl,
+    (fail_with_eperm, &[syslog, vhangup, pivot_root, chroot, acct, mount, umount2, swapon, swapoff, reboot, sethostname, setdomainname, iopl,
         ioperm, init_module, finit_module, delete_module, quotactl, quotactl_fd, kexec_load, kexec_file_load, unshare, setns,
         clock_adjtime, process_vm_readv, process_vm_writev, kcmp, pidfd_getfd, process_mrelease, open_by_handle_at, fanotify_mark,
         open_tree, move_mount, fsopen, fsconfig, fsmount, fspick, mount_setattr]),
     (Engine::handle_semaphores, &[semget, semop, semctl, semtimedop]),
     (Engine::handle_queues, &[msgget, msgsnd, msgrcv, msgctl]),
     (Engine::handle_segments, &[shmget, shmat, shmdt, shmctl]),
-    (missing, &[mq_open, mq_unlink, mq_timedsend, mq_timedreceive,
+    (fail_with_enosys, &[mq_open, mq_unlink, mq_timedsend, mq_timedreceive,
         mq_notify, mq_getsetattr, add_key, request_key, keyctl, ustat, sysfs, modify_ldt, remap_file_pages, migrate_pages, move_pages,
         name_to_handle_at, io_destroy, io_getevents, io_submit, io_cancel, io_pgetevents, io_uring_enter, io_uring_register, execveat,
         landlock_add_rule, landlock_restrict_self, memfd_secret, set_mempolicy_home_node]),

@@ -4,7 +4,7 @@ use syscalls::Sysno::{self as S, *};
 
 use super::Handler;
 use crate::engine::Engine;
-use crate::engine::calls::noted;
+use crate::engine::calls::pass_through;
 
 pub(super) const KERNEL: &[S] = &[epoll_create, epoll_create1, epoll_ctl, socketpair];
 
@@ -13,5 +13,5 @@ pub(super) const ROUTES: &[(Handler, &[S])] = &[
     (Engine::handle_poll, &[epoll_wait, epoll_pwait, epoll_pwait2, poll, ppoll, select, pselect6]),
     (Engine::handle_message, &[recvfrom, recvmsg, recvmmsg, sendto, sendmsg, sendmmsg]),
     (Engine::handle_socket, &[socket, bind, listen, connect, accept, accept4, getsockname, getpeername, setsockopt, getsockopt]),
-    (noted, &[shutdown]),
+    (pass_through, &[shutdown]),
 ];

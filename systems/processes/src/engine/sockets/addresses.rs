@@ -15,7 +15,7 @@ pub(crate) enum Family {
 }
 
 impl Family {
-    pub(crate) fn number(self) -> i32 {
+    pub(crate) fn as_raw(self) -> i32 {
         match self {
             Family::V4 => libc::AF_INET,
             Family::V6 => libc::AF_INET6,
@@ -24,16 +24,16 @@ impl Family {
 
     /// Any address, and no port.
     pub(crate) fn unspecified(self) -> SocketAddr {
-        let any: IpAddr = match self {
+        let wildcard: IpAddr = match self {
             Family::V4 => Ipv4Addr::UNSPECIFIED.into(),
             Family::V6 => Ipv6Addr::UNSPECIFIED.into(),
         };
-        SocketAddr::new(any, 0)
+        SocketAddr::new(wildcard, 0)
     }
 
     /// The `sockaddr` of a socket of this family.
-    pub(crate) fn shown(self, address: SocketAddr) -> Vec<u8> {
-        let mut bytes = (self.number() as u16).to_le_bytes().to_vec();
+    pub(crate) fn encode_sockaddr(self, address: SocketAddr) -> Vec<u8> {
+        let mut bytes = (self.as_raw() as u16).to_le_bytes().to_vec();
         bytes.extend(address.port().to_be_bytes());
         match (self, address.ip()) {
             (Family::V4, IpAddr::V4(ip)) => bytes.extend(ip.octets().into_iter().chain([0; 8])),
@@ -60,8 +60,8 @@ pub(crate) fn read_address(
     if length < 2 {
         return Err(Errno::EINVAL);
     }
-    let given = i32::from(u16::from_le_bytes(memory.read::<2>(address)?));
-    match given {
+    let sa_family = i32::from(u16::from_le_bytes(memory.read::<2>(address)?));
+    match sa_family {
         libc::AF_UNSPEC => Ok(None),
         libc::AF_INET if length >= 8 => {
             let [_, _, high, low, a, b, c, d] = memory.read::<8>(address)?;
@@ -74,16 +74,22 @@ pub(crate) fn read_address(
             let ip = ip.to_ipv4_mapped().map_or(IpAddr::V6(ip), IpAddr::V4);
             Ok(Some(SocketAddr::new(ip, u16::from_be_bytes([bytes[2], bytes[3]]))))
         }
-        libc::AF_INET | libc::AF_INET6 if given == family.number() => Err(Errno::EINVAL),
+        libc::AF_INET | libc::AF_INET6 if sa_family == family.as_raw() => Err(Errno::EINVAL),
         _ => Err(Errno::EAFNOSUPPORT),
     }
 }
 
-/// Writes as much of a `sockaddr` as there is room for, and its whole length at `length`.
-pub(crate) fn write_address(memory: Memory, address: u64, length: u64, room: u32, shown: &[u8]) -> Result<(), Errno> {
-    if address == 0 || length == 0 {
+/// Writes as much of a `sockaddr` as there is room for, and its whole length at `addrlen_ptr`.
+pub(crate) fn write_address(
+    memory: Memory,
+    address: u64,
+    addrlen_ptr: u64,
+    capacity: u32,
+    sockaddr: &[u8],
+) -> Result<(), Errno> {
+    if address == 0 || addrlen_ptr == 0 {
         return Ok(());
     }
-    memory.write(address, &shown[..shown.len().min(room as usize)])?;
-    memory.write(length, &(shown.len() as u32).to_le_bytes())
+    memory.write(address, &sockaddr[..sockaddr.len().min(capacity as usize)])?;
+    memory.write(addrlen_ptr, &(sockaddr.len() as u32).to_le_bytes())
 }

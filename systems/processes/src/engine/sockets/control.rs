@@ -35,13 +35,14 @@ pub(super) struct SendSettings {
 impl SendSettings {
     /// Combines the options of a socket with the control messages of one call.
     pub(super) fn new(options: &Options, is_ipv6: bool, mut control: &[u8]) -> Result<SendSettings, Errno> {
-        let (level, hops_option, hops_message, class) = if is_ipv6 {
+        let (level, hops_option, hops_message, class_option) = if is_ipv6 {
             (IPPROTO_IPV6, libc::IPV6_UNICAST_HOPS, libc::IPV6_HOPLIMIT, libc::IPV6_TCLASS)
         } else {
             (IPPROTO_IP, libc::IP_TTL, libc::IP_TTL, libc::IP_TOS)
         };
-        let (mut hop_limit, mut traffic_class) = (options.number(level, hops_option), options.number(level, class));
-        let mut segment_bytes = options.number(IPPROTO_UDP, libc::UDP_SEGMENT) as usize;
+        let (mut hop_limit, mut traffic_class) =
+            (options.int_value(level, hops_option), options.int_value(level, class_option));
+        let mut segment_bytes = options.int_value(IPPROTO_UDP, libc::UDP_SEGMENT) as usize;
         while let Some(header) = control.first_chunk::<HEADER_BYTES>() {
             let header = u128::from_le_bytes(*header);
             let (length, kind) = (header as u64 as usize, ((header >> 64) as i32, (header >> 96) as i32));
@@ -52,7 +53,7 @@ impl SendSettings {
                 }
                 (IPPROTO_IP, libc::IP_TOS) if !is_ipv6 && data.len() == 1 => traffic_class = data[0].into(),
                 _ if kind == (level, hops_message) => hop_limit = parse_field(data)?,
-                _ if kind == (level, class) => traffic_class = parse_field(data)?,
+                _ if kind == (level, class_option) => traffic_class = parse_field(data)?,
                 _ => {}
             }
             control = control.get(length.next_multiple_of(8)..).unwrap_or_default();
@@ -71,15 +72,16 @@ fn parse_field(data: &[u8]) -> Result<i32, Errno> {
     data.try_into().map(i32::from_le_bytes).ok().filter(|value| (-1..=255).contains(value)).ok_or(Errno::EINVAL)
 }
 
-/// Encodes the control messages that a socket's options ask for, in at most `room` bytes. Also returns whether they were truncated.
-pub(super) fn encode_received(options: &Options, message: &Message, room: usize) -> (Vec<u8>, bool) {
+/// Encodes the control messages that a socket's options ask for, in at most `capacity` bytes. Also returns whether they
+/// were truncated.
+pub(super) fn encode_received(options: &Options, message: &Message, capacity: usize) -> (Vec<u8>, bool) {
     let (mut encoded, mut truncated) = (Vec::new(), false);
-    for (level, kind, data) in requested(options, message) {
-        let (left, length) = (room - encoded.len(), HEADER_BYTES + data.len());
-        truncated |= left < length;
-        if left >= HEADER_BYTES {
-            let end = encoded.len() + length.next_multiple_of(8).min(left);
-            encoded.extend((length.min(left) as u64).to_le_bytes());
+    for (level, kind, data) in requested_control_messages(options, message) {
+        let (remaining, length) = (capacity - encoded.len(), HEADER_BYTES + data.len());
+        truncated |= remaining < length;
+        if remaining >= HEADER_BYTES {
+            let end = encoded.len() + length.next_multiple_of(8).min(remaining);
+            encoded.extend((length.min(remaining) as u64).to_le_bytes());
             encoded.extend(level.to_le_bytes().into_iter().chain(kind.to_le_bytes()).chain(data));
             encoded.resize(end, 0);
         }
@@ -88,29 +90,32 @@ pub(super) fn encode_received(options: &Options, message: &Message, room: usize)
 }
 
 /// Returns the level, type and data of each requested control message, in the kernel's order.
-fn requested(options: &Options, message: &Message) -> Vec<(i32, i32, Vec<u8>)> {
+fn requested_control_messages(options: &Options, message: &Message) -> Vec<(i32, i32, Vec<u8>)> {
     let Some(to) = message.to else { return Vec::new() };
     let IpHeader { hop_limit, traffic_class } = message.header;
-    let int = |value: u8| i32::from(value).to_le_bytes().to_vec();
-    let interface = int(if to.ip().is_loopback() { 1 } else { 2 });
+    let encode_int = |value: u8| i32::from(value).to_le_bytes().to_vec();
+    let interface = encode_int(if to.ip().is_loopback() { 1 } else { 2 });
     let wants_address =
         options.is_on(IPPROTO_IP, libc::IP_PKTINFO) || options.is_on(IPPROTO_IPV6, libc::IPV6_RECVPKTINFO);
     let (level, address, fields) = match to.ip() {
         IpAddr::V4(ip) => (
             IPPROTO_IP,
             (libc::IP_PKTINFO, [&interface[..], &ip.octets(), &ip.octets()].concat()),
-            [(libc::IP_RECVTTL, libc::IP_TTL, int(hop_limit)), (libc::IP_RECVTOS, libc::IP_TOS, vec![traffic_class])],
+            [
+                (libc::IP_RECVTTL, libc::IP_TTL, encode_int(hop_limit)),
+                (libc::IP_RECVTOS, libc::IP_TOS, vec![traffic_class]),
+            ],
         ),
         IpAddr::V6(ip) => (
             IPPROTO_IPV6,
             (libc::IPV6_PKTINFO, [&ip.octets()[..], &interface].concat()),
             [
-                (libc::IPV6_RECVHOPLIMIT, libc::IPV6_HOPLIMIT, int(hop_limit)),
-                (libc::IPV6_RECVTCLASS, libc::IPV6_TCLASS, int(traffic_class)),
+                (libc::IPV6_RECVHOPLIMIT, libc::IPV6_HOPLIMIT, encode_int(hop_limit)),
+                (libc::IPV6_RECVTCLASS, libc::IPV6_TCLASS, encode_int(traffic_class)),
             ],
         ),
     };
     let fields = fields.into_iter().filter(|&(option, ..)| options.is_on(level, option));
-    let all = wants_address.then_some(address).into_iter().chain(fields.map(|(_, kind, data)| (kind, data)));
-    all.map(|(kind, data)| (level, kind, data)).collect()
+    let messages = wants_address.then_some(address).into_iter().chain(fields.map(|(_, kind, data)| (kind, data)));
+    messages.map(|(kind, data)| (level, kind, data)).collect()
 }

@@ -9,7 +9,7 @@ use crate::engine::Engine;
 use crate::engine::calls::Call;
 use crate::engine::connections::State;
 use crate::engine::descriptors::Kind;
-use crate::engine::direct::{LOOKS, OTHERS, READS};
+use crate::engine::direct::{OTHER_TRANSFER_CALLS, POLL_CALLS, READ_CALLS};
 use crate::error::Error;
 use crate::event::{End, Event, Refusal};
 use crate::program::NodeId;
@@ -18,7 +18,7 @@ use crate::program::NodeId;
 const LATENCY: Duration = Duration::from_micros(20);
 
 /// Linux asks so often whether a listener has room, each time after twice the time.
-const TRIES: u32 = 7;
+const MAX_CONNECT_RETRIES: u32 = 7;
 
 /// What an end of a connection sends to the other one.
 #[derive(Debug)]
@@ -32,18 +32,18 @@ pub(crate) enum Segment {
 /// What is on its way within nodes.
 #[derive(Debug, Default)]
 pub(crate) struct Loopback {
-    coming: BTreeMap<(Duration, u64), Passing>,
-    sent: u64,
+    in_flight: BTreeMap<(Duration, u64), Packet>,
+    last_sequence_number: u64,
     /// Those whose programs have ever used it.
     nodes: BTreeSet<NodeId>,
     /// Those whose programs may have sent something on it since it was last collected.
-    touched: BTreeSet<NodeId>,
+    dirty_nodes: BTreeSet<NodeId>,
 }
 
 #[derive(Debug)]
-enum Passing {
+enum Packet {
     /// This end wants to be connected, and was refused for want of room so many times.
-    Opens(End, u32),
+    Connect(End, u32),
     Segment {
         from: End,
         to: End,
@@ -52,70 +52,78 @@ enum Passing {
 }
 
 impl Loopback {
-    fn post(&mut self, at: Duration, passing: Passing) {
-        self.sent += 1;
-        self.coming.insert((at, self.sent), passing);
+    fn schedule(&mut self, arrival_time: Duration, packet: Packet) {
+        self.last_sequence_number += 1;
+        self.in_flight.insert((arrival_time, self.last_sequence_number), packet);
     }
 
     /// A program opens a connection to its own node.
     pub(crate) fn open(&mut self, now: Duration, node: NodeId, end: End) {
         self.nodes.insert(node);
-        self.post(now + LATENCY, Passing::Opens(end, 0));
+        self.schedule(now + LATENCY, Packet::Connect(end, 0));
     }
 
     /// When the next segment arrives.
-    pub(crate) fn next(&self) -> Option<Duration> {
-        self.coming.first_key_value().map(|(&(time, _), _)| time)
+    pub(crate) fn next_arrival(&self) -> Option<Duration> {
+        self.in_flight.first_key_value().map(|(&(time, _), _)| time)
     }
 
     /// Whether something may be on its way between programs of this node.
     pub(crate) fn is_busy(&self, node: NodeId) -> bool {
-        self.nodes.contains(&node) && (self.touched.contains(&node) || !self.coming.is_empty())
+        self.nodes.contains(&node) && (self.dirty_nodes.contains(&node) || !self.in_flight.is_empty())
     }
 
     /// All that programs have sent is on its way.
-    pub(crate) fn is_collected(&mut self) {
-        self.touched.clear();
+    pub(crate) fn mark_collected(&mut self) {
+        self.dirty_nodes.clear();
     }
 
     /// A node has no connections any more.
-    pub(crate) fn lose(&mut self, node: NodeId) {
+    pub(crate) fn remove_node(&mut self, node: NodeId) {
         self.nodes.remove(&node);
     }
 }
 
 impl Engine {
     /// Whether this is an end of a connection between programs of one node.
-    pub(crate) fn stays(&self, inode: u64) -> bool {
-        self.sockets.connection(inode).is_some_and(|connection| connection.stays)
+    pub(crate) fn is_loopback_connection(&self, inode: u64) -> bool {
+        self.sockets.connection(inode).is_some_and(|connection| connection.is_loopback)
     }
 
     /// A program calls the system: others on its node may find more than before.
-    pub(crate) fn may_touch_loopback(&mut self, call: &Call) {
+    pub(crate) fn track_loopback_activity(&mut self, call: &Call) {
         if !self.sockets.loopback.nodes.contains(&call.node) {
             return;
         }
-        let touches = match call.number {
+        let may_send = match call.number {
             S::futex | S::nanosleep | S::clock_nanosleep | S::sched_yield => false,
-            number if LOOKS.contains(&number) => false,
-            S::close => self.may_touch(call),
-            number if READS.contains(&number) || OTHERS.contains(&number) => self.may_touch(call),
+            number if POLL_CALLS.contains(&number) => false,
+            S::close => self.fd_may_affect_loopback(call),
+            number if READ_CALLS.contains(&number) || OTHER_TRANSFER_CALLS.contains(&number) => {
+                self.fd_may_affect_loopback(call)
+            }
             _ => true,
         };
-        if touches {
-            self.sockets.loopback.touched.insert(call.node);
+        if may_send {
+            self.sockets.loopback.dirty_nodes.insert(call.node);
         }
     }
 
-    fn may_touch(&self, call: &Call) -> bool {
-        let known = self.tasks.processes[&call.process].descriptors.get(&call.int(0));
-        known.is_none_or(|known| known.kind == Kind::Socket && (call.number == S::close || self.stays(known.inode)))
+    fn fd_may_affect_loopback(&self, call: &Call) -> bool {
+        let descriptor = self.tasks.processes[&call.process].descriptors.get(&call.int_arg(0));
+        descriptor.is_none_or(|descriptor| {
+            descriptor.kind == Kind::Socket
+                && (call.number == S::close || self.is_loopback_connection(descriptor.inode))
+        })
     }
 
     /// A program did something on its end: its peer on the same node learns it, or the caller.
-    pub(crate) fn sends(&mut self, end: End, neighbour: Option<End>, segment: Segment) {
-        if let Some(to) = neighbour {
-            return self.sockets.loopback.post(self.time.now() + LATENCY, Passing::Segment { from: end, to, segment });
+    pub(crate) fn forward_segment(&mut self, end: End, local_peer: Option<End>, segment: Segment) {
+        if let Some(to) = local_peer {
+            return self
+                .sockets
+                .loopback
+                .schedule(self.time.now() + LATENCY, Packet::Segment { from: end, to, segment });
         }
         self.events.push(match segment {
             Segment::Bytes(bytes) => Event::Sent { end, bytes },
@@ -126,13 +134,13 @@ impl Engine {
 
     /// A program looks without waiting: what others on its node have sent before is there, as the kernel has it. Says whether there may be
     /// anything.
-    pub(crate) fn settle_loopback(&mut self, call: &Call) -> Result<bool, Error> {
+    pub(crate) fn flush_loopback(&mut self, call: &Call) -> Result<bool, Error> {
         if !self.sockets.loopback.is_busy(call.node) {
             return Ok(false);
         }
         self.sockets.caller = Some(*call);
         self.collect_sent()?;
-        while self.arrive_within(self.time.now() + LATENCY)? {
+        while self.deliver_loopback_until(self.time.now() + LATENCY)? {
             self.collect_sent()?;
         }
         self.sockets.caller = None;
@@ -140,44 +148,44 @@ impl Engine {
     }
 
     /// Brings what arrives within nodes until a time. Says whether there was anything.
-    pub(crate) fn arrive_within(&mut self, until: Duration) -> Result<bool, Error> {
-        let mut arrived = false;
-        while self.sockets.loopback.next().is_some_and(|next| next <= until) {
-            arrived = true;
-            match self.sockets.loopback.coming.pop_first().expect("the queue is not empty").1 {
-                Passing::Opens(end, tries) => self.opens_within(end, tries)?,
-                Passing::Segment { from, to, segment: Segment::Bytes(bytes) } => {
-                    if !self.takes(to, &bytes) {
+    pub(crate) fn deliver_loopback_until(&mut self, until: Duration) -> Result<bool, Error> {
+        let mut delivered_any = false;
+        while self.sockets.loopback.next_arrival().is_some_and(|next| next <= until) {
+            delivered_any = true;
+            match self.sockets.loopback.in_flight.pop_first().expect("the queue is not empty").1 {
+                Packet::Connect(end, retries) => self.connect_loopback(end, retries)?,
+                Packet::Segment { from, to, segment: Segment::Bytes(bytes) } => {
+                    if !self.try_deliver(to, &bytes) {
                         self.reset(from)?;
                     }
                 }
-                Passing::Segment { to, segment: Segment::Finish, .. } => self.finish(to),
-                Passing::Segment { to, segment: Segment::Reset, .. } => self.reset(to)?,
+                Packet::Segment { to, segment: Segment::Finish, .. } => self.finish(to),
+                Packet::Segment { to, segment: Segment::Reset, .. } => self.reset(to)?,
             }
         }
-        Ok(arrived)
+        Ok(delivered_any)
     }
 
-    fn opens_within(&mut self, end: End, tries: u32) -> Result<(), Error> {
+    fn connect_loopback(&mut self, end: End, retries: u32) -> Result<(), Error> {
         let Some(connection) = self.sockets.ends.get(&end) else { return Ok(()) };
-        if !matches!(connection.state, State::Dials(_)) {
+        if !matches!(connection.state, State::Connecting(_)) {
             return Ok(());
         }
         match self.dial_at(connection.node, connection.remote, connection.local) {
             Ok(peer) => {
-                for (one, other) in [(end, peer), (peer, end)] {
-                    let one = self.sockets.ends.entry(one);
-                    one.and_modify(|one| (one.peer, one.stays) = (Some(other), true));
+                for (endpoint, peer_end) in [(end, peer), (peer, end)] {
+                    let endpoint = self.sockets.ends.entry(endpoint);
+                    endpoint.and_modify(|endpoint| (endpoint.peer, endpoint.is_loopback) = (Some(peer_end), true));
                 }
                 self.connected(end)
             }
-            Err(Refusal::TimedOut) if tries < TRIES => {
-                let again = self.time.now() + Duration::from_secs(1 << tries);
-                self.sockets.loopback.post(again, Passing::Opens(end, tries + 1));
+            Err(Refusal::TimedOut) if retries < MAX_CONNECT_RETRIES => {
+                let retry_time = self.time.now() + Duration::from_secs(1 << retries);
+                self.sockets.loopback.schedule(retry_time, Packet::Connect(end, retries + 1));
                 Ok(())
             }
-            Err(why) => {
-                self.refuse(end, why);
+            Err(refusal) => {
+                self.refuse(end, refusal);
                 Ok(())
             }
         }

@@ -1,4 +1,5 @@
-//! Sockets as a program sees them. Each is one of the kernel's unix sockets, whose other end is the engine: no port is opened, nothing
+//! Sockets as a program sees them. Each is one of the kernel's unix sockets, whose other end is the engine: no port is
+//! opened, nothing
 //! leaves the machine, and reading, writing and epoll stay the kernel's.
 //!
 //! | part | what it is |
@@ -7,12 +8,13 @@
 //! | `ports` | who is bound where |
 //! | `connect` | how a connection is opened |
 //! | `loopback` | connections within a node |
-//! | `messages`, `places` | `send` and `recv` |
+//! | `messages`, `buffers` | `send` and `recv` |
 //! | `udp`, `netlink`, `inbox`, `control` | messages with borders |
 //! | `interfaces` | what `ioctl` tells of them |
 //! | `unix` | private addresses of Unix sockets |
 
 pub(crate) mod addresses;
+mod buffers;
 mod connect;
 mod control;
 pub(crate) mod inbox;
@@ -21,7 +23,6 @@ pub(crate) mod loopback;
 mod messages;
 mod netlink;
 mod options;
-mod places;
 pub(crate) mod ports;
 mod supported;
 mod udp;
@@ -37,30 +38,30 @@ use nix::sys::socket::bind;
 use syscalls::Sysno as S;
 
 use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, Fault};
+use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::descriptors::Kind;
 use crate::engine::sockets::addresses::{Family, read_address, write_address};
 use crate::engine::sockets::inbox::Inbox;
 use crate::engine::sockets::options::Options;
 use crate::engine::sockets::ports::{Role, Socket};
-use crate::engine::sockets::udp::Datagrams;
-use crate::engine::tasks::After;
+use crate::engine::sockets::udp::UdpSocket;
+use crate::engine::tasks::ExitAction;
 use crate::event::Event;
 use crate::program::NodeId;
 
 impl Engine {
-    pub(crate) fn handle_socket(&mut self, call: &Call) -> Result<Action, Fault> {
+    pub(crate) fn handle_socket(&mut self, call: &Call) -> Result<Action, CallError> {
         if call.number == S::socket {
-            return self.make_socket(call);
+            return self.create_socket(call);
         }
-        let descriptor = self.descriptor(call, call.int(0))?;
+        let descriptor = self.descriptor(call, call.int_arg(0))?;
         let inode = descriptor.inode;
         let Some(socket) = self.sockets.by_inode.get(&inode) else {
-            let waits = descriptor.kind == Kind::Socket
+            let is_blocking_accept = descriptor.kind == Kind::Socket
                 && !descriptor.nonblocking
                 && matches!(call.number, S::accept | S::accept4);
             return match call.number {
-                _ if waits => match self.wait_for_input(call)? {
+                _ if is_blocking_accept => match self.wait_for_input(call)? {
                     Action::Kernel => self.receive_unix_address(call),
                     wait => Ok(wait),
                 },
@@ -70,165 +71,185 @@ impl Engine {
                 _ => Ok(Action::Kernel),
             };
         };
-        let (family, asks) = (socket.family, matches!(socket.role, Role::Netlink(_)));
-        let (address, room) = (call.args[1], call.args[2]);
+        let (family, is_netlink) = (socket.family, matches!(socket.role, Role::Netlink(_)));
+        let (address, addrlen) = (call.args[1], call.args[2]);
         match call.number {
-            S::bind | S::connect if asks => Ok(Action::Answer(0)),
+            S::bind | S::connect if is_netlink => Ok(Action::Return(0)),
             S::bind => {
-                let wanted = read_address(call.memory(), address, room, family)?;
-                self.bind(call, inode, wanted.ok_or(Errno::EAFNOSUPPORT)?)
+                let bind_address = read_address(call.memory(), address, addrlen, family)?;
+                self.bind(call, inode, bind_address.ok_or(Errno::EAFNOSUPPORT)?)
             }
             S::listen => self.listen(call, inode),
             S::connect => {
-                let to = read_address(call.memory(), address, room, family)?;
+                let to = read_address(call.memory(), address, addrlen, family)?;
                 self.connect(call, inode, to)
             }
             S::accept | S::accept4 => self.accept(call, inode, descriptor.nonblocking),
             S::getsockname | S::getpeername => {
-                let shown = self.sockets.addresses(inode);
-                let shown = if call.number == S::getsockname { shown.0 } else { shown.1.ok_or(Errno::ENOTCONN)? };
-                let shown = if asks { self.netlink_name(call) } else { family.shown(shown) };
-                write_address(call.memory(), address, room, call.memory().half(room)?, &shown)?;
-                Ok(Action::Answer(0))
+                let socket_name = self.sockets.addresses(inode);
+                let socket_name =
+                    if call.number == S::getsockname { socket_name.0 } else { socket_name.1.ok_or(Errno::ENOTCONN)? };
+                let socket_name =
+                    if is_netlink { self.netlink_socket_address(call) } else { family.encode_sockaddr(socket_name) };
+                write_address(call.memory(), address, addrlen, call.memory().read_u32(addrlen)?, &socket_name)?;
+                Ok(Action::Return(0))
             }
             S::setsockopt => self.set_option(call, inode),
-            _ => self.option(call, inode),
+            _ => self.get_option(call, inode),
         }
     }
 
-    fn make_socket(&mut self, call: &Call) -> Result<Action, Fault> {
-        let [family, kind, protocol, ..] = call.args;
-        let (streams, datagrams) = (libc::SOCK_STREAM, libc::SOCK_DGRAM);
-        let (wanted, flags) = (kind as i32 & 0xf, kind & !0xf);
-        let is_of = |kind, number| wanted == kind && [0, number].contains(&(protocol as i32));
-        let own = match family as i32 {
+    fn create_socket(&mut self, call: &Call) -> Result<Action, CallError> {
+        let [domain, type_and_flags, protocol, ..] = call.args;
+        let (stream_type, datagram_type) = (libc::SOCK_STREAM, libc::SOCK_DGRAM);
+        let (socket_type, flags) = (type_and_flags as i32 & 0xf, type_and_flags & !0xf);
+        let matches_protocol =
+            |type_and_flags, number| socket_type == type_and_flags && [0, number].contains(&(protocol as i32));
+        let address_family = match domain as i32 {
             libc::AF_UNIX => return Ok(Action::Kernel),
             libc::AF_INET => Family::V4,
             libc::AF_INET6 => Family::V6,
             libc::AF_NETLINK if protocol as i32 == libc::NETLINK_ROUTE => Family::V4,
             _ => {
-                self.lacks(call.node, "a non-IP address family");
+                self.report_unsupported_feature(call.node, "a non-IP address family");
                 return Err(Errno::EAFNOSUPPORT.into());
             }
         };
-        self.sockets.off.remove(&call.node);
+        self.sockets.powered_off.remove(&call.node);
         self.sockets.sweep();
-        let asks = family as i32 == libc::AF_NETLINK;
-        if !asks && !is_of(streams, libc::IPPROTO_TCP) && !is_of(datagrams, libc::IPPROTO_UDP) {
-            self.lacks(call.node, "a protocol other than TCP and UDP");
-            return Err(if wanted == libc::SOCK_RAW { Errno::EPERM } else { Errno::EPROTONOSUPPORT }.into());
+        let is_netlink = domain as i32 == libc::AF_NETLINK;
+        if !is_netlink
+            && !matches_protocol(stream_type, libc::IPPROTO_TCP)
+            && !matches_protocol(datagram_type, libc::IPPROTO_UDP)
+        {
+            self.report_unsupported_feature(call.node, "a protocol other than TCP and UDP");
+            return Err(if socket_type == libc::SOCK_RAW { Errno::EPERM } else { Errno::EPROTONOSUPPORT }.into());
         }
-        let arguments = [libc::AF_UNIX as u64, flags | streams as u64, 0, 0, 0, 0];
-        let number = self.call_first(call, S::socket.id() as u64, arguments)?;
+        let arguments = [libc::AF_UNIX as u64, flags | stream_type as u64, 0, 0, 0, 0];
+        let number = self.inject_syscall(call, S::socket.id() as u64, arguments)?;
         if number < 0 {
-            return Ok(Action::Answer(number));
+            return Ok(Action::Return(number));
         }
         let inode = self.descriptor(call, number as i32)?.inode;
-        let role = if asks {
-            Role::Netlink(self.inbox(call, number as i32, inode)?)
-        } else if wanted == datagrams {
-            let inbox = self.inbox(call, number as i32, inode)?;
-            Role::Datagrams(Datagrams { local: None, bound: None, remote: None, inbox })
+        let role = if is_netlink {
+            Role::Netlink(self.create_inbox(call, number as i32, inode)?)
+        } else if socket_type == datagram_type {
+            let inbox = self.create_inbox(call, number as i32, inode)?;
+            Role::Datagrams(UdpSocket { local: None, bound: None, remote: None, inbox })
         } else {
-            Role::Fresh
+            Role::Unbound
         };
-        let (number_made, options) = (self.sockets.next_end(), Options::default());
-        let socket = Socket { number: number_made, node: call.node, family: own, options, role, listens: false };
+        let (socket_id, options) = (self.sockets.next_end(), Options::default());
+        let socket =
+            Socket { number: socket_id, node: call.node, family: address_family, options, role, is_listening: false };
         self.sockets.by_inode.insert(inode, socket);
-        Ok(Action::Answer(number))
+        Ok(Action::Return(number))
     }
 
     /// What a new socket receives; the engine learns when it is closed.
-    fn inbox(&mut self, call: &Call, number: i32, inode: u64) -> Result<Inbox, Fault> {
-        let copy = self.copy(call, number)?;
-        let ours = self.sockets.join(&copy)?;
+    fn create_inbox(&mut self, call: &Call, fd: i32, inode: u64) -> Result<Inbox, CallError> {
+        let socket_copy = self.copy_descriptor(call, fd)?;
+        let engine_socket = self.sockets.connect_to_hub(&socket_copy)?;
         let end = self.sockets.next_end();
-        self.sockets.news.add(&ours, EpollEvent::new(EpollFlags::empty(), end.0))?;
+        self.sockets.epoll.add(&engine_socket, EpollEvent::new(EpollFlags::empty(), end.0))?;
         self.sockets.inboxes.insert(end, inode);
-        Ok(Inbox::new(ours))
+        Ok(Inbox::new(engine_socket))
     }
 
     /// A program asks for what no node has. The caller learns it once.
-    pub(crate) fn lacks(&mut self, node: NodeId, what: &'static str) {
-        let known = &mut self.nodes[node.0].lacks;
-        if !known.contains(&what) {
-            known.push(what);
-            self.events.push(Event::Lacks { node, what });
+    pub(crate) fn report_unsupported_feature(&mut self, node: NodeId, feature: &'static str) {
+        let reported_features = &mut self.nodes[node.0].lacks;
+        if !reported_features.contains(&feature) {
+            reported_features.push(feature);
+            self.events.push(Event::Lacks { node, what: feature });
         }
     }
 
     /// The kernel binds the socket to a name that is its own, by which the engine learns whether it is still open.
-    fn bind(&mut self, call: &Call, inode: u64, wanted: SocketAddr) -> Result<Action, Fault> {
-        let ip = wanted.ip();
-        if !ip.is_unspecified() && !self.is_own(call.node, ip) {
+    fn bind(&mut self, call: &Call, inode: u64, requested_address: SocketAddr) -> Result<Action, CallError> {
+        let ip = requested_address.ip();
+        if !ip.is_unspecified() && !self.is_local_ip(call.node, ip) {
             return Err(Errno::EADDRNOTAVAIL.into());
         }
-        let port = if wanted.port() == 0 { self.free_port(call, inode, ip) } else { wanted.port() };
-        let at = SocketAddr::new(ip, port);
-        if self.sockets.is_taken(inode, at, false) {
+        let port = if requested_address.port() == 0 {
+            self.allocate_free_port(call, inode, ip)
+        } else {
+            requested_address.port()
+        };
+        let local_address = SocketAddr::new(ip, port);
+        if self.sockets.is_address_in_use(inode, local_address, false) {
             return Err(Errno::EADDRINUSE.into());
         }
-        let copy = self.copy(call, call.int(0))?;
+        let socket_copy = self.copy_descriptor(call, call.int_arg(0))?;
         // One that was bound before has its name.
-        bind(copy.as_raw_fd(), &self.sockets.name(inode)?)?;
+        bind(socket_copy.as_raw_fd(), &self.sockets.abstract_address(inode)?)?;
         match self.sockets.by_inode.get_mut(&inode).map(|socket| &mut socket.role) {
-            Some(Role::Datagrams(datagrams)) => (datagrams.local, datagrams.bound) = (Some(at), Some(at)),
-            Some(role) => *role = Role::Bound(at),
+            Some(Role::Datagrams(datagrams)) => {
+                (datagrams.local, datagrams.bound) = (Some(local_address), Some(local_address))
+            }
+            Some(role) => *role = Role::Bound(local_address),
             None => {}
         }
-        Ok(Action::Answer(0))
+        Ok(Action::Return(0))
     }
 
     /// A port that nobody has at this address.
-    fn free_port(&mut self, call: &Call, inode: u64, ip: IpAddr) -> u16 {
+    fn allocate_free_port(&mut self, call: &Call, inode: u64, ip: IpAddr) -> u16 {
         loop {
             let port = self.node(call).take_port();
-            if !self.sockets.is_taken(inode, SocketAddr::new(ip, port), false) {
+            if !self.sockets.is_address_in_use(inode, SocketAddr::new(ip, port), false) {
                 return port;
             }
         }
     }
 
-    fn listen(&mut self, call: &Call, inode: u64) -> Result<Action, Fault> {
-        let (role, family) = self.sockets.by_inode.get(&inode).map(|it| (&it.role, it.family)).ok_or(Errno::EBADF)?;
-        let at = match role {
-            Role::Bound(at) => *at,
-            Role::Fresh => {
+    fn listen(&mut self, call: &Call, inode: u64) -> Result<Action, CallError> {
+        let (role, family) =
+            self.sockets.by_inode.get(&inode).map(|socket| (&socket.role, socket.family)).ok_or(Errno::EBADF)?;
+        let local_address = match role {
+            Role::Bound(local_address) => *local_address,
+            Role::Unbound => {
                 self.bind(call, inode, family.unspecified())?;
                 return self.listen(call, inode);
             }
             Role::End(_) => return Err(Errno::EINVAL.into()),
             Role::Datagrams(_) | Role::Netlink(_) => return Err(Errno::EOPNOTSUPP.into()),
         };
-        if self.sockets.is_taken(inode, at, true) {
+        if self.sockets.is_address_in_use(inode, local_address, true) {
             return Err(Errno::EADDRINUSE.into());
         }
         let socket = self.sockets.by_inode.get_mut(&inode).ok_or(Errno::EBADF)?;
-        if !std::mem::replace(&mut socket.listens, true) {
-            self.events.push(Event::Listens { node: call.node, port: at.port() });
+        if !std::mem::replace(&mut socket.is_listening, true) {
+            self.events.push(Event::Listens { node: call.node, port: local_address.port() });
         }
         Ok(Action::Kernel)
     }
 
-    fn accept(&mut self, call: &Call, listener: u64, nonblocking: bool) -> Result<Action, Fault> {
+    fn accept(&mut self, call: &Call, listener: u64, nonblocking: bool) -> Result<Action, CallError> {
         if nonblocking {
-            self.settle_loopback(call)?;
+            self.flush_loopback(call)?;
         } else if let wait @ Action::Wait(..) = self.wait_for_input(call)? {
             return Ok(wait);
         }
-        let room = if call.args[2] == 0 { 0 } else { call.memory().half(call.args[2])? };
-        Ok(Action::Then(call.entry, After::Accept { listener, room }))
+        let addr_capacity = if call.args[2] == 0 { 0 } else { call.memory().read_u32(call.args[2])? };
+        Ok(Action::KernelThen(call.entry, ExitAction::Accept { listener, addrlen: addr_capacity }))
     }
 
     /// The kernel accepted the connection that came first.
-    pub(crate) fn accepted(&mut self, call: &Call, listener: u64, room: u32, result: i64) -> Result<i64, Fault> {
+    pub(crate) fn finish_accept(
+        &mut self,
+        call: &Call,
+        listener: u64,
+        addr_capacity: u32,
+        result: i64,
+    ) -> Result<i64, CallError> {
         if result < 0 {
             return Ok(result);
         }
         let inode = self.descriptor(call, result as i32)?.inode;
-        if let Some(peer) = self.sockets.arrived(listener, inode) {
+        if let Some(peer) = self.sockets.record_accept(listener, inode) {
             let family = self.sockets.by_inode.get(&inode).map_or(Family::V4, |socket| socket.family);
-            write_address(call.memory(), call.args[1], call.args[2], room, &family.shown(peer))?;
+            write_address(call.memory(), call.args[1], call.args[2], addr_capacity, &family.encode_sockaddr(peer))?;
         }
         Ok(result)
     }

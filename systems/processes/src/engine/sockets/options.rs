@@ -9,12 +9,12 @@ use nix::sys::socket::{setsockopt, sockopt};
 use syscalls::Sysno as S;
 
 use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, Fault};
+use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::connections::State;
-use crate::engine::identity::USER;
+use crate::engine::identity::VIRTUAL_UID;
 use crate::engine::sockets::ports::{Role, Socket};
 use crate::engine::sockets::supported::{validate_get, validate_set};
-use crate::engine::tasks::After;
+use crate::engine::tasks::ExitAction;
 use crate::event::Timeouts;
 
 /// The values that were set, by level and name. An accepted connection has those of its listener.
@@ -22,10 +22,10 @@ use crate::event::Timeouts;
 pub(crate) struct Options(BTreeMap<(i32, i32), Vec<u8>>);
 
 /// No option that programs set is longer.
-const LONGEST_BYTES: usize = 256;
+const MAX_OPTION_BYTES: usize = 256;
 
 /// Options that are on or off, and read as 1 when they are on.
-const SWITCHES: [(i32, i32); 6] = [
+const BOOLEAN_OPTIONS: [(i32, i32); 6] = [
     (libc::SOL_SOCKET, libc::SO_REUSEADDR),
     (libc::SOL_SOCKET, libc::SO_REUSEPORT),
     (libc::SOL_SOCKET, libc::SO_KEEPALIVE),
@@ -35,7 +35,7 @@ const SWITCHES: [(i32, i32); 6] = [
 ];
 
 /// By these a program asks for what is sent to a group.
-const JOINS: [(i32, i32); 4] = [
+const MULTICAST_JOIN_OPTIONS: [(i32, i32); 4] = [
     (libc::IPPROTO_IP, libc::IP_ADD_MEMBERSHIP),
     (libc::IPPROTO_IP, MCAST_JOIN_GROUP),
     (libc::IPPROTO_IPV6, libc::IPV6_ADD_MEMBERSHIP),
@@ -58,12 +58,12 @@ const DEFAULTS: [((i32, i32), i32); 9] = [
 
 impl Options {
     /// The number that an option has, or the first half of one that has more.
-    pub(crate) fn number(&self, level: i32, name: i32) -> i32 {
-        let default = || DEFAULTS.iter().find(|(known, _)| *known == (level, name)).map_or(0, |&(_, value)| value);
+    pub(crate) fn int_value(&self, level: i32, name: i32) -> i32 {
+        let default = || DEFAULTS.iter().find(|(key, _)| *key == (level, name)).map_or(0, |&(_, value)| value);
         self.0
             .get(&(level, name))
             .and_then(|value| value.first_chunk())
-            .map_or_else(default, |&it| i32::from_le_bytes(it))
+            .map_or_else(default, |&bytes| i32::from_le_bytes(bytes))
     }
 
     /// Returns whether the program has set an option to any value.
@@ -72,7 +72,7 @@ impl Options {
     }
 
     pub(crate) fn is_on(&self, level: i32, name: i32) -> bool {
-        self.number(level, name) != 0
+        self.int_value(level, name) != 0
     }
 
     /// Closing resets the connection.
@@ -81,7 +81,7 @@ impl Options {
         linger.is_some_and(|linger| linger.len() >= 8 && linger[..4] != [0; 4] && linger[4..8] == [0; 4])
     }
 
-    fn time(&self, name: i32) -> Option<Duration> {
+    fn timeval_option(&self, name: i32) -> Option<Duration> {
         let (seconds, rest) = self.0.get(&(libc::SOL_SOCKET, name))?.split_first_chunk::<8>()?;
         let (microseconds, _) = rest.split_first_chunk::<8>()?;
         let time = Duration::from_secs(u64::from_le_bytes(*seconds))
@@ -91,132 +91,134 @@ impl Options {
 
     /// How long sending waits for room.
     pub(crate) fn send_timeout(&self) -> Option<Duration> {
-        self.time(libc::SO_SNDTIMEO)
+        self.timeval_option(libc::SO_SNDTIMEO)
     }
 
     /// How long receiving waits.
     pub(crate) fn receive_timeout(&self) -> Option<Duration> {
-        self.time(libc::SO_RCVTIMEO)
+        self.timeval_option(libc::SO_RCVTIMEO)
     }
 
     /// When a connection without answers is over.
     pub(crate) fn timeouts(&self) -> Timeouts {
-        let tcp = |name| u64::try_from(self.number(libc::IPPROTO_TCP, name)).unwrap_or_default();
-        let unacknowledged = Some(tcp(libc::TCP_USER_TIMEOUT)).filter(|&time| time > 0).map(Duration::from_millis);
+        let tcp_option = |name| u64::try_from(self.int_value(libc::IPPROTO_TCP, name)).unwrap_or_default();
+        let unacknowledged =
+            Some(tcp_option(libc::TCP_USER_TIMEOUT)).filter(|&time| time > 0).map(Duration::from_millis);
         let keepalive = self.is_on(libc::SOL_SOCKET, libc::SO_KEEPALIVE);
         let idle = keepalive.then(|| {
-            let probes = tcp(libc::TCP_KEEPINTVL) * tcp(libc::TCP_KEEPCNT);
-            (Duration::from_secs(tcp(libc::TCP_KEEPIDLE)), Duration::from_secs(probes))
+            let probe_seconds = tcp_option(libc::TCP_KEEPINTVL) * tcp_option(libc::TCP_KEEPCNT);
+            (Duration::from_secs(tcp_option(libc::TCP_KEEPIDLE)), Duration::from_secs(probe_seconds))
         });
         Timeouts { unacknowledged, idle }
     }
 }
 
 impl Engine {
-    pub(crate) fn set_option(&mut self, call: &Call, inode: u64) -> Result<Action, Fault> {
-        let [_, level, name, value, length, _] = call.args;
-        let (level, name) = (level as i32, name as i32);
-        let mut bytes = call.memory().bytes(value, (length as u32 as usize).min(LONGEST_BYTES))?;
-        validate_set(self.sockets.by_inode.get(&inode).ok_or(Errno::EBADF)?, level, name, &bytes)?;
-        let number = bytes.first_chunk().map_or(0, |&bytes| i32::from_le_bytes(bytes));
-        if SWITCHES.contains(&(level, name)) {
-            bytes = i32::from(number != 0).to_le_bytes().to_vec();
-        } else if level == libc::SOL_SOCKET && matches!(name, libc::SO_RCVBUF | libc::SO_SNDBUF) {
+    pub(crate) fn set_option(&mut self, call: &Call, inode: u64) -> Result<Action, CallError> {
+        let [_, level, optname, optval, optlen, _] = call.args;
+        let (level, optname) = (level as i32, optname as i32);
+        let mut bytes = call.memory().read_bytes(optval, (optlen as u32 as usize).min(MAX_OPTION_BYTES))?;
+        validate_set(self.sockets.by_inode.get(&inode).ok_or(Errno::EBADF)?, level, optname, &bytes)?;
+        let int_value = bytes.first_chunk().map_or(0, |&bytes| i32::from_le_bytes(bytes));
+        if BOOLEAN_OPTIONS.contains(&(level, optname)) {
+            bytes = i32::from(int_value != 0).to_le_bytes().to_vec();
+        } else if level == libc::SOL_SOCKET && matches!(optname, libc::SO_RCVBUF | libc::SO_SNDBUF) {
             // The kernel counts its own needs on top.
-            bytes = number.saturating_mul(2).max(4608).to_le_bytes().to_vec();
+            bytes = int_value.saturating_mul(2).max(4608).to_le_bytes().to_vec();
         }
-        if (level, name) == (libc::SOL_SOCKET, libc::SO_SNDBUF) && self.sockets.by_inode[&inode].is_of_tcp() {
-            self.resize_send_buffer(call, inode, number as u32 as usize)?;
+        if (level, optname) == (libc::SOL_SOCKET, libc::SO_SNDBUF) && self.sockets.by_inode[&inode].is_tcp() {
+            self.resize_send_buffer(call, inode, int_value as u32 as usize)?;
         }
-        if JOINS.contains(&(level, name)) {
-            self.lacks(call.node, "multicast");
+        if MULTICAST_JOIN_OPTIONS.contains(&(level, optname)) {
+            self.report_unsupported_feature(call.node, "multicast");
         }
         let socket = self.sockets.by_inode.get_mut(&inode).ok_or(Errno::EBADF)?;
-        if (level, name) == (libc::IPPROTO_IPV6, libc::IPV6_V6ONLY) && !matches!(socket.role, Role::Fresh) {
+        if (level, optname) == (libc::IPPROTO_IPV6, libc::IPV6_V6ONLY) && !matches!(socket.role, Role::Unbound) {
             return Err(Errno::EINVAL.into());
         }
-        socket.options.0.insert((level, name), bytes);
+        socket.options.0.insert((level, optname), bytes);
         let timeout = socket.options.receive_timeout();
-        self.sockets.patience.remove(&inode);
-        self.sockets.patience.extend(timeout.map(|timeout| (inode, timeout)));
-        Ok(Action::Answer(0))
+        self.sockets.receive_timeouts.remove(&inode);
+        self.sockets.receive_timeouts.extend(timeout.map(|timeout| (inode, timeout)));
+        Ok(Action::Return(0))
     }
 
     /// Applies a small `SO_SNDBUF` to the Unix socket behind a TCP socket, so that large writes are short. Larger values leave or restore
     /// the default size.
-    fn resize_send_buffer(&mut self, call: &Call, inode: u64, bytes: usize) -> Result<(), Fault> {
+    fn resize_send_buffer(&mut self, call: &Call, inode: u64, bytes: usize) -> Result<(), CallError> {
         const SMALL_BYTES: usize = 8 << 10;
         // The kernel doubles this value, which gives its default.
         const DEFAULT_BYTES: usize = 106_496;
         let options = &self.sockets.by_inode[&inode].options;
         let was_small = options.is_set(libc::SOL_SOCKET, libc::SO_SNDBUF)
-            && options.number(libc::SOL_SOCKET, libc::SO_SNDBUF) as usize <= 2 * SMALL_BYTES;
+            && options.int_value(libc::SOL_SOCKET, libc::SO_SNDBUF) as usize <= 2 * SMALL_BYTES;
         // While it connects, the socket's buffer must stay full.
-        let connects = self.sockets.connection(inode).is_some_and(|it| matches!(it.state, State::Dials(_)));
-        if bytes <= SMALL_BYTES || was_small && !connects {
+        let is_connecting =
+            self.sockets.connection(inode).is_some_and(|connection| matches!(connection.state, State::Connecting(_)));
+        if bytes <= SMALL_BYTES || was_small && !is_connecting {
             let bytes = if bytes <= SMALL_BYTES { bytes } else { DEFAULT_BYTES };
-            setsockopt(&self.copy(call, call.int(0))?, sockopt::SndBuf, &bytes)?;
+            setsockopt(&self.copy_descriptor(call, call.int_arg(0))?, sockopt::SndBuf, &bytes)?;
         }
         Ok(())
     }
 
-    pub(crate) fn option(&mut self, call: &Call, inode: u64) -> Result<Action, Fault> {
-        let [_, level, name, value, length, _] = call.args;
-        let wanted = (level as i32, name as i32);
+    pub(crate) fn get_option(&mut self, call: &Call, inode: u64) -> Result<Action, CallError> {
+        let [_, level, name, optval, optlen, _] = call.args;
+        let key = (level as i32, name as i32);
         let socket = self.sockets.by_inode.get(&inode).ok_or(Errno::EBADF)?;
-        validate_get(socket, wanted.0, wanted.1)?;
-        let datagrams = !socket.is_of_tcp();
-        let number = match wanted {
-            (libc::SOL_SOCKET, libc::SO_ERROR) if datagrams => {
+        validate_get(socket, key.0, key.1)?;
+        let is_datagram = !socket.is_tcp();
+        let int_value = match key {
+            (libc::SOL_SOCKET, libc::SO_ERROR) if is_datagram => {
                 self.take_datagram_error(call, inode)?.map_or(0, |error| error as i32)
             }
             // The kernel knows whether there is one, and clears it; it has one word for all of them.
             (libc::SOL_SOCKET, libc::SO_ERROR) => {
-                return Ok(Action::Then(call.entry, After::Follow(Engine::named_error)));
+                return Ok(Action::KernelThen(call.entry, ExitAction::Callback(Engine::translate_socket_error)));
             }
             (libc::SOL_SOCKET, libc::SO_ACCEPTCONN) => return Ok(Action::Kernel),
-            (libc::SOL_SOCKET, libc::SO_DOMAIN) => socket.family.number(),
+            (libc::SOL_SOCKET, libc::SO_DOMAIN) => socket.family.as_raw(),
             (libc::SOL_SOCKET, libc::SO_TYPE) => {
-                if datagrams {
+                if is_datagram {
                     libc::SOCK_DGRAM
                 } else {
                     libc::SOCK_STREAM
                 }
             }
             (libc::SOL_SOCKET, libc::SO_PROTOCOL) => {
-                if datagrams {
+                if is_datagram {
                     libc::IPPROTO_UDP
                 } else {
                     libc::IPPROTO_TCP
                 }
             }
-            (level, name) => socket.options.number(level, name),
+            (level, name) => socket.options.int_value(level, name),
         };
         let socket = &self.sockets.by_inode[&inode];
-        let shown = match wanted {
-            (libc::IPPROTO_TCP, libc::TCP_INFO) => information(socket),
+        let bytes = match key {
+            (libc::IPPROTO_TCP, libc::TCP_INFO) => tcp_info(socket),
             (libc::IPPROTO_TCP, libc::TCP_CONGESTION) => {
-                let mut name = socket.options.0.get(&wanted).cloned().unwrap_or_else(|| b"cubic".to_vec());
+                let mut name = socket.options.0.get(&key).cloned().unwrap_or_else(|| b"cubic".to_vec());
                 name.resize(16, 0);
                 name
             }
-            (libc::SOL_SOCKET, libc::SO_LINGER) => socket.options.0.get(&wanted).cloned().unwrap_or(vec![0; 8]),
+            (libc::SOL_SOCKET, libc::SO_LINGER) => socket.options.0.get(&key).cloned().unwrap_or(vec![0; 8]),
             (libc::SOL_SOCKET, libc::SO_RCVTIMEO | libc::SO_SNDTIMEO) => {
-                socket.options.0.get(&wanted).cloned().unwrap_or(vec![0; 16])
+                socket.options.0.get(&key).cloned().unwrap_or(vec![0; 16])
             }
-            _ => number.to_le_bytes().to_vec(),
+            _ => int_value.to_le_bytes().to_vec(),
         };
-        let used = shown.len().min(call.memory().half(length)? as usize);
-        call.memory().write(value, &shown[..used])?;
-        call.memory().write(length, &(used as u32).to_le_bytes())?;
-        Ok(Action::Answer(0))
+        let copy_len = bytes.len().min(call.memory().read_u32(optlen)? as usize);
+        call.memory().write(optval, &bytes[..copy_len])?;
+        call.memory().write(optlen, &(copy_len as u32).to_le_bytes())?;
+        Ok(Action::Return(0))
     }
 
     /// Says in the place of the kernel's one word for all errors why a connection ended.
-    fn named_error(&mut self, call: &Call, result: i64) -> Result<i64, Fault> {
-        let inode = self.descriptor(call, call.int(0))?.inode;
+    fn translate_socket_error(&mut self, call: &Call, result: i64) -> Result<i64, CallError> {
+        let inode = self.descriptor(call, call.int_arg(0))?.inode;
         if result == 0
-            && call.memory().half(call.args[3])? == Errno::ECONNRESET as u32
+            && call.memory().read_u32(call.args[3])? == Errno::ECONNRESET as u32
             && let Some(error) = self.sockets.take_error(inode)
         {
             call.memory().write(call.args[3], &(error as i32).to_le_bytes())?;
@@ -227,21 +229,27 @@ impl Engine {
 
 /// Handles `setsockopt` and `getsockopt` on a Unix socket. The kernel stores the options, but knows neither virtual time nor virtual ids.
 pub(super) fn handle_unix_option(call: &Call) -> Action {
-    match (call.number, call.int(1), call.int(2)) {
+    match (call.number, call.int_arg(1), call.int_arg(2)) {
         (S::setsockopt, libc::SOL_SOCKET, libc::SO_RCVTIMEO | libc::SO_SNDTIMEO) => {
-            Action::Then(call.entry, After::Follow(record_unix_timeout))
+            Action::KernelThen(call.entry, ExitAction::Callback(record_unix_timeout))
         }
-        (S::getsockopt, libc::SOL_SOCKET, libc::SO_PEERCRED) => Action::Then(call.entry, After::Follow(translate_peer)),
+        (S::getsockopt, libc::SOL_SOCKET, libc::SO_PEERCRED) => {
+            Action::KernelThen(call.entry, ExitAction::Callback(translate_peer))
+        }
         _ => Action::Kernel,
     }
 }
 
-fn record_unix_timeout(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, Fault> {
+fn record_unix_timeout(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, CallError> {
     if result == 0 {
-        let (inode, timeout) = (engine.descriptor(call, call.int(0))?.inode, call.memory().timeval(call.args[3])?);
+        let (inode, timeout) =
+            (engine.descriptor(call, call.int_arg(0))?.inode, call.memory().read_timeval(call.args[3])?);
         let sockets = &mut engine.sockets;
-        let timeouts =
-            if call.int(2) == libc::SO_RCVTIMEO { &mut sockets.patience } else { &mut sockets.send_timeouts };
+        let timeouts = if call.int_arg(2) == libc::SO_RCVTIMEO {
+            &mut sockets.receive_timeouts
+        } else {
+            &mut sockets.send_timeouts
+        };
         timeouts.remove(&inode);
         timeouts.extend((!timeout.is_zero()).then_some((inode, timeout)));
     }
@@ -249,23 +257,25 @@ fn record_unix_timeout(engine: &mut Engine, call: &Call, result: i64) -> Result<
 }
 
 /// Replaces the real ids in a `ucred`. The pid is 0 if the socket has no peer.
-fn translate_peer(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, Fault> {
+fn translate_peer(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, CallError> {
     let [_, _, _, optval, optlen, _] = call.args;
-    let length = if result == 0 { call.memory().half(optlen)? as usize } else { 0 };
+    let length = if result == 0 { call.memory().read_u32(optlen)? as usize } else { 0 };
     if length >= 4
-        && let pid @ 1.. = call.memory().half(optval)? as i32
+        && let pid @ 1.. = call.memory().read_u32(optval)? as i32
     {
-        let ucred = [engine.number_of(call.node, pid) as u32, USER, USER].map(u32::to_le_bytes).concat();
+        let ucred = [engine.virtual_pid_for_host_pid(call.node, pid) as u32, VIRTUAL_UID, VIRTUAL_UID]
+            .map(u32::to_le_bytes)
+            .concat();
         call.memory().write(optval, &ucred[..length.min(ucred.len())])?;
     }
     Ok(result)
 }
 
 /// A `tcp_info` that tells whether the connection stands: 1 is established, 7 closed, 10 a listener.
-fn information(socket: &Socket) -> Vec<u8> {
+fn tcp_info(socket: &Socket) -> Vec<u8> {
     let state = match socket.role {
         Role::End(_) => 1,
-        Role::Bound(_) if socket.listens => 10,
+        Role::Bound(_) if socket.is_listening => 10,
         _ => 7,
     };
     let mut bytes = vec![0; 232];

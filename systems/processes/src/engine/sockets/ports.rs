@@ -11,7 +11,7 @@ use crate::engine::connections::{Connection, Sockets, State};
 use crate::engine::sockets::addresses::Family;
 use crate::engine::sockets::inbox::Inbox;
 use crate::engine::sockets::options::Options;
-use crate::engine::sockets::udp::Datagrams;
+use crate::engine::sockets::udp::UdpSocket;
 use crate::engine::stable_hash::hash_route;
 use crate::event::End;
 use crate::program::NodeId;
@@ -26,25 +26,25 @@ pub(crate) struct Socket {
     pub(crate) options: Options,
     pub(crate) role: Role,
     /// It takes connections.
-    pub(crate) listens: bool,
+    pub(crate) is_listening: bool,
 }
 
 #[derive(Debug)]
 pub(crate) enum Role {
     /// One of TCP that was only made.
-    Fresh,
+    Unbound,
     /// One of TCP that has an address and no connection.
     Bound(SocketAddr),
     End(End),
     /// One of UDP.
-    Datagrams(Datagrams),
+    Datagrams(UdpSocket),
     /// One that asks for the node's interfaces.
     Netlink(Inbox),
 }
 
 impl Socket {
-    pub(crate) fn is_of_tcp(&self) -> bool {
-        matches!(self.role, Role::Fresh | Role::Bound(_) | Role::End(_))
+    pub(crate) fn is_tcp(&self) -> bool {
+        matches!(self.role, Role::Unbound | Role::Bound(_) | Role::End(_))
     }
 
     /// What waits for the program, if that has borders.
@@ -57,9 +57,9 @@ impl Socket {
     }
 
     /// Where it is bound.
-    fn bound(&self) -> Option<SocketAddr> {
+    fn bound_address(&self) -> Option<SocketAddr> {
         match &self.role {
-            Role::Bound(at) => Some(*at),
+            Role::Bound(address) => Some(*address),
             Role::Datagrams(datagrams) => datagrams.local,
             _ => None,
         }
@@ -70,33 +70,35 @@ impl Socket {
     }
 
     /// Whether it is responsible for what goes to this address.
-    pub(crate) fn serves(&self, to: SocketAddr) -> bool {
-        self.bound().is_some_and(|at| at.port() == to.port() && self.covers(at.ip(), to.ip()))
+    pub(crate) fn matches_destination(&self, to: SocketAddr) -> bool {
+        self.bound_address().is_some_and(|address| address.port() == to.port() && self.covers(address.ip(), to.ip()))
     }
 
-    fn covers(&self, at: IpAddr, ip: IpAddr) -> bool {
-        match at {
-            IpAddr::V4(at) if at.is_unspecified() => ip.is_ipv4(),
-            IpAddr::V6(at) if at.is_unspecified() => ip.is_ipv6() || !self.options.is_on(IPPROTO_IPV6, IPV6_V6ONLY),
-            _ => at == ip,
+    fn covers(&self, address: IpAddr, ip: IpAddr) -> bool {
+        match address {
+            IpAddr::V4(address) if address.is_unspecified() => ip.is_ipv4(),
+            IpAddr::V6(address) if address.is_unspecified() => {
+                ip.is_ipv6() || !self.options.is_on(IPPROTO_IPV6, IPV6_V6ONLY)
+            }
+            _ => address == ip,
         }
     }
 
     /// Whether it would get what this other one gets at `to`.
     fn overlaps(&self, other: &Socket, to: SocketAddr) -> bool {
-        let Some(at) = self.bound().filter(|at| at.port() == to.port()) else { return false };
-        let anywhere = [IpAddr::V4(Ipv4Addr::LOCALHOST), IpAddr::V6(Ipv6Addr::LOCALHOST)];
-        match (at.ip().is_unspecified(), to.ip().is_unspecified()) {
-            (_, false) => self.covers(at.ip(), to.ip()),
-            (false, true) => other.covers(to.ip(), at.ip()),
-            (true, true) => anywhere.iter().any(|&ip| self.covers(at.ip(), ip) && other.covers(to.ip(), ip)),
+        let Some(address) = self.bound_address().filter(|address| address.port() == to.port()) else { return false };
+        let probe_ips = [IpAddr::V4(Ipv4Addr::LOCALHOST), IpAddr::V6(Ipv6Addr::LOCALHOST)];
+        match (address.ip().is_unspecified(), to.ip().is_unspecified()) {
+            (_, false) => self.covers(address.ip(), to.ip()),
+            (false, true) => other.covers(to.ip(), address.ip()),
+            (true, true) => probe_ips.iter().any(|&ip| self.covers(address.ip(), ip) && other.covers(to.ip(), ip)),
         }
     }
 
     /// Whether both may have one address: socket(7), `SO_REUSEADDR` and `SO_REUSEPORT`.
-    fn shares(&self, other: &Socket, listens: bool) -> bool {
-        let both = |option| self.is_on(option) && other.is_on(option);
-        both(SO_REUSEPORT) || both(SO_REUSEADDR) && !(self.is_of_tcp() && (self.listens || listens))
+    fn can_share_address(&self, other: &Socket, will_listen: bool) -> bool {
+        let both_enable = |option| self.is_on(option) && other.is_on(option);
+        both_enable(SO_REUSEPORT) || both_enable(SO_REUSEADDR) && !(self.is_tcp() && (self.is_listening || will_listen))
     }
 }
 
@@ -105,11 +107,11 @@ impl Sockets {
     pub(crate) fn addresses(&self, inode: u64) -> (SocketAddr, Option<SocketAddr>) {
         let Some(socket) = self.by_inode.get(&inode) else { return (Family::V4.unspecified(), None) };
         match &socket.role {
-            Role::Bound(at) => (*at, None),
+            Role::Bound(address) => (*address, None),
             Role::Datagrams(datagrams) => {
                 (datagrams.local.unwrap_or_else(|| socket.family.unspecified()), datagrams.remote)
             }
-            Role::Fresh | Role::Netlink(_) => (socket.family.unspecified(), None),
+            Role::Unbound | Role::Netlink(_) => (socket.family.unspecified(), None),
             Role::End(end) => self.ends.get(end).map_or_else(
                 || (socket.family.unspecified(), None),
                 |connection| (connection.local, (connection.state == State::Open).then_some(connection.remote)),
@@ -130,21 +132,21 @@ impl Sockets {
     }
 
     /// Whether another socket keeps this one from having an address, or from listening at it.
-    pub(crate) fn is_taken(&mut self, inode: u64, at: SocketAddr, listens: bool) -> bool {
-        let Some(own) = self.by_inode.get(&inode) else { return false };
-        let is_rival = |other: &Socket| {
-            other.node == own.node
-                && other.is_of_tcp() == own.is_of_tcp()
-                && other.overlaps(own, at)
-                && (!listens || other.listens)
-                && !other.shares(own, listens)
+    pub(crate) fn is_address_in_use(&mut self, inode: u64, address: SocketAddr, will_listen: bool) -> bool {
+        let Some(this_socket) = self.by_inode.get(&inode) else { return false };
+        let is_conflicting = |other: &Socket| {
+            other.node == this_socket.node
+                && other.is_tcp() == this_socket.is_tcp()
+                && other.overlaps(this_socket, address)
+                && (!will_listen || other.is_listening)
+                && !other.can_share_address(this_socket, will_listen)
         };
-        let rivals = self.by_inode.iter().filter(|&(&other, socket)| other != inode && is_rival(socket));
-        let rivals: Vec<u64> = rivals.map(|(&rival, _)| rival).collect();
-        rivals.into_iter().any(|rival| {
-            let is_open = self.is_open(rival);
+        let conflicts = self.by_inode.iter().filter(|&(&other, socket)| other != inode && is_conflicting(socket));
+        let conflicts: Vec<u64> = conflicts.map(|(&conflict, _)| conflict).collect();
+        conflicts.into_iter().any(|conflict| {
+            let is_open = self.is_open(conflict);
             if !is_open {
-                self.by_inode.remove(&rival);
+                self.by_inode.remove(&conflict);
             }
             is_open
         })
@@ -152,29 +154,34 @@ impl Sockets {
 
     /// Whether some program still has this socket, which is bound: the kernel frees its name when it is closed.
     fn is_open(&self, inode: u64) -> bool {
-        let tried = socket(AddressFamily::Unix, SockType::Stream, SockFlag::SOCK_CLOEXEC, None)
-            .and_then(|other| self.name(inode).and_then(|name| bind(other.as_raw_fd(), &name)));
-        tried == Err(Errno::EADDRINUSE)
+        let bind_result = socket(AddressFamily::Unix, SockType::Stream, SockFlag::SOCK_CLOEXEC, None)
+            .and_then(|probe| self.abstract_address(inode).and_then(|name| bind(probe.as_raw_fd(), &name)));
+        bind_result == Err(Errno::EADDRINUSE)
     }
 
     /// The socket that gets what goes from one address to another: one at just this address before one at all. Of several that share
     /// an address the sender's and the seed choose one.
-    pub(crate) fn responsible(
+    pub(crate) fn find_receiver(
         &self,
         node: NodeId,
         (from, to): (SocketAddr, SocketAddr),
         seed: u64,
-        suits: impl Fn(&Socket) -> bool,
+        is_eligible: impl Fn(&Socket) -> bool,
     ) -> Option<u64> {
-        let all = self.by_inode.iter().filter(|(_, socket)| socket.node == node && suits(socket) && socket.serves(to));
-        let vague = |socket: &Socket| {
-            let ip = socket.bound().map(|at| at.ip());
+        let candidates = self
+            .by_inode
+            .iter()
+            .filter(|(_, socket)| socket.node == node && is_eligible(socket) && socket.matches_destination(to));
+        let match_rank = |socket: &Socket| {
+            let ip = socket.bound_address().map(|address| address.ip());
             (ip.is_some_and(|ip| ip.is_unspecified()), ip.map(|ip| ip.is_ipv4()) != Some(to.is_ipv4()))
         };
-        let mut all: Vec<_> = all.map(|(&inode, socket)| (vague(socket), socket.number, inode)).collect();
-        all.sort_unstable();
-        let best = all.first()?.0;
-        let equal: Vec<u64> = all.into_iter().take_while(|one| one.0 == best).map(|(.., inode)| inode).collect();
-        Some(equal[(hash_route(seed, from, to) % equal.len() as u64) as usize])
+        let mut candidates: Vec<_> =
+            candidates.map(|(&inode, socket)| (match_rank(socket), socket.number, inode)).collect();
+        candidates.sort_unstable();
+        let best_rank = candidates.first()?.0;
+        let best_matches: Vec<u64> =
+            candidates.into_iter().take_while(|candidate| candidate.0 == best_rank).map(|(.., inode)| inode).collect();
+        Some(best_matches[(hash_route(seed, from, to) % best_matches.len() as u64) as usize])
     }
 }

@@ -17,14 +17,14 @@ fn has_level(socket: &Socket, level: i32) -> bool {
     match level {
         SOL_SOCKET | IPPROTO_IP => true,
         IPPROTO_IPV6 => socket.family == Family::V6,
-        IPPROTO_TCP => socket.is_of_tcp(),
-        IPPROTO_UDP => !socket.is_of_tcp(),
+        IPPROTO_TCP => socket.is_tcp(),
+        IPPROTO_UDP => !socket.is_tcp(),
         _ => false,
     }
 }
 
 /// Returns whether Linux 6.1 has an option with this number.
-fn exists(level: i32, name: i32) -> bool {
+fn option_exists(level: i32, name: i32) -> bool {
     matches!(
         (level, name),
         (SOL_SOCKET, 1..=75)
@@ -41,7 +41,7 @@ pub(super) fn validate_get(socket: &Socket, level: i32, name: i32) -> Result<(),
         Ok(())
     } else if !has_level(socket, level) {
         Err(if socket.family == Family::V4 { Errno::EOPNOTSUPP } else { Errno::ENOPROTOOPT })
-    } else if !exists(level, name) {
+    } else if !option_exists(level, name) {
         Err(Errno::ENOPROTOOPT)
     } else {
         Ok(())
@@ -53,18 +53,19 @@ pub(super) fn validate_set(socket: &Socket, level: i32, name: i32, value: &[u8])
     if matches!(socket.role, Role::Netlink(_)) {
         return Ok(());
     }
-    if !has_level(socket, level) || !exists(level, name) {
+    if !has_level(socket, level) || !option_exists(level, name) {
         return Err(Errno::ENOPROTOOPT);
     }
-    let number = value.first_chunk().map(|&bytes| i32::from_le_bytes(bytes));
-    let within = |min, max| number.filter(|number| (min..=max).contains(number)).map(drop).ok_or(Errno::EINVAL);
+    let int_value = value.first_chunk().map(|&bytes| i32::from_le_bytes(bytes));
+    let check_range =
+        |min, max| int_value.filter(|int_value| (min..=max).contains(int_value)).map(drop).ok_or(Errno::EINVAL);
     match (level, name) {
         (IPPROTO_TCP, TCP_ULP) => Err(Errno::ENOENT),
         (IPPROTO_TCP, libc::TCP_CONGESTION) => match value.split(|&byte| byte == 0).next() {
             Some(b"cubic" | b"reno") => Ok(()),
             _ => Err(Errno::ENOENT),
         },
-        (SOL_SOCKET | IPPROTO_TCP | IPPROTO_UDP, _) if number.is_none() => Err(Errno::EINVAL),
+        (SOL_SOCKET | IPPROTO_TCP | IPPROTO_UDP, _) if int_value.is_none() => Err(Errno::EINVAL),
         (IPPROTO_TCP, libc::TCP_INFO)
         | (
             SOL_SOCKET,
@@ -77,16 +78,16 @@ pub(super) fn validate_set(socket: &Socket, level: i32, name: i32, value: &[u8])
             | libc::SO_DOMAIN,
         ) => Err(Errno::ENOPROTOOPT),
         // A program would wait for completion notifications on the error queue, which is always empty.
-        (SOL_SOCKET, SO_ZEROCOPY) if number != Some(0) => Err(Errno::EOPNOTSUPP),
+        (SOL_SOCKET, SO_ZEROCOPY) if int_value != Some(0) => Err(Errno::EOPNOTSUPP),
         (SOL_SOCKET, libc::SO_LINGER) if value.len() < 8 => Err(Errno::EINVAL),
         (SOL_SOCKET, libc::SO_RCVTIMEO | libc::SO_SNDTIMEO) => {
             let microseconds = value.get(8..).and_then(<[u8]>::first_chunk).ok_or(Errno::EINVAL)?;
             if u64::from_le_bytes(*microseconds) < 1_000_000 { Ok(()) } else { Err(Errno::EDOM) }
         }
-        (IPPROTO_TCP, libc::TCP_KEEPIDLE | libc::TCP_KEEPINTVL) => within(1, 32767),
-        (IPPROTO_TCP, libc::TCP_KEEPCNT | libc::TCP_SYNCNT) => within(1, 127),
-        (IPPROTO_TCP, libc::TCP_USER_TIMEOUT) => within(0, i32::MAX),
-        (IPPROTO_UDP, libc::UDP_SEGMENT) => within(0, 65535),
+        (IPPROTO_TCP, libc::TCP_KEEPIDLE | libc::TCP_KEEPINTVL) => check_range(1, 32767),
+        (IPPROTO_TCP, libc::TCP_KEEPCNT | libc::TCP_SYNCNT) => check_range(1, 127),
+        (IPPROTO_TCP, libc::TCP_USER_TIMEOUT) => check_range(0, i32::MAX),
+        (IPPROTO_UDP, libc::UDP_SEGMENT) => check_range(0, 65535),
         _ => Ok(()),
     }
 }

@@ -6,7 +6,7 @@ use nix::errno::Errno;
 use nix::libc;
 
 use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, Fault};
+use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::sockets::control::{IpHeader, SendSettings};
 use crate::engine::sockets::inbox::{Inbox, Message};
 use crate::engine::sockets::ports::{Role, Socket};
@@ -15,7 +15,7 @@ use crate::program::NodeId;
 
 /// A socket of UDP.
 #[derive(Debug)]
-pub(crate) struct Datagrams {
+pub(crate) struct UdpSocket {
     pub(crate) local: Option<SocketAddr>,
     /// Where its program bound it, and where it is again when it has no peer any more.
     pub(crate) bound: Option<SocketAddr>,
@@ -31,7 +31,7 @@ const MAX_DATAGRAM_BYTES: usize = 65507;
 const MAX_SEGMENTS: usize = 64;
 
 impl Engine {
-    fn datagrams(&mut self, inode: u64) -> Result<&mut Datagrams, Errno> {
+    fn udp_socket_mut(&mut self, inode: u64) -> Result<&mut UdpSocket, Errno> {
         match self.sockets.by_inode.get_mut(&inode) {
             Some(Socket { role: Role::Datagrams(datagrams), .. }) => Ok(datagrams),
             _ => Err(Errno::EBADF),
@@ -39,38 +39,33 @@ impl Engine {
     }
 
     /// `connect`: from now on it has one peer, or any if the program names none.
-    pub(crate) fn connect_datagrams(
-        &mut self,
-        call: &Call,
-        inode: u64,
-        to: Option<SocketAddr>,
-    ) -> Result<Action, Fault> {
+    pub(crate) fn connect_udp(&mut self, call: &Call, inode: u64, to: Option<SocketAddr>) -> Result<Action, CallError> {
         if let Some(to) = to {
-            let from = self.source(call.node, to.ip())?;
-            self.bind_datagrams(call, inode, from)?;
+            let from = self.source_ip(call.node, to.ip())?;
+            self.autobind_udp(call, inode, from)?;
         }
-        let datagrams = self.datagrams(inode)?;
-        datagrams.remote = to;
+        let socket = self.udp_socket_mut(inode)?;
+        socket.remote = to;
         if to.is_none() {
-            datagrams.local = datagrams.bound;
+            socket.local = socket.bound;
         }
-        Ok(Action::Answer(0))
+        Ok(Action::Return(0))
     }
 
     /// Gives a socket without an address this one, and a port.
-    fn bind_datagrams(&mut self, call: &Call, inode: u64, ip: IpAddr) -> Result<SocketAddr, Fault> {
-        let port = match self.datagrams(inode)?.local {
+    fn autobind_udp(&mut self, call: &Call, inode: u64, ip: IpAddr) -> Result<SocketAddr, CallError> {
+        let port = match self.udp_socket_mut(inode)?.local {
             Some(local) if !local.ip().is_unspecified() => return Ok(local),
             Some(local) => local.port(),
-            None => self.free_port(call, inode, ip),
+            None => self.allocate_free_port(call, inode, ip),
         };
         let local = SocketAddr::new(ip, port);
-        self.datagrams(inode)?.local = Some(local);
+        self.udp_socket_mut(inode)?.local = Some(local);
         Ok(local)
     }
 
     /// The address of a node from which it reaches this one.
-    pub(crate) fn source(&self, node: NodeId, to: IpAddr) -> Result<IpAddr, Errno> {
+    pub(crate) fn source_ip(&self, node: NodeId, to: IpAddr) -> Result<IpAddr, Errno> {
         match to {
             IpAddr::V4(to) if to.is_loopback() || to.is_unspecified() => Ok(Ipv4Addr::LOCALHOST.into()),
             IpAddr::V4(_) => Ok(self.nodes[node.0].machine.address.into()),
@@ -80,7 +75,7 @@ impl Engine {
     }
 
     /// Whether this is an address of the node itself.
-    pub(crate) fn is_own(&self, node: NodeId, ip: IpAddr) -> bool {
+    pub(crate) fn is_local_ip(&self, node: NodeId, ip: IpAddr) -> bool {
         ip.is_loopback() || ip == IpAddr::V4(self.nodes[node.0].machine.address)
     }
 
@@ -91,11 +86,11 @@ impl Engine {
         to: Option<SocketAddr>,
         bytes: &[u8],
         control: &[u8],
-    ) -> Result<usize, Fault> {
+    ) -> Result<usize, CallError> {
         if let Some(error) = self.take_datagram_error(call, inode)? {
             return Err(error.into());
         }
-        let Datagrams { local, remote, .. } = self.datagrams(inode)?;
+        let UdpSocket { local, remote, .. } = self.udp_socket_mut(inode)?;
         let (local, remote) = (*local, *remote);
         let mut to = to.or(remote).ok_or(Errno::EDESTADDRREQ)?;
         if to.port() == 0 {
@@ -112,7 +107,7 @@ impl Engine {
         if datagrams.len() > MAX_SEGMENTS {
             return Err(Errno::EINVAL.into());
         }
-        let source = self.source(call.node, to.ip())?;
+        let source = self.source_ip(call.node, to.ip())?;
         if to.ip().is_unspecified() {
             to.set_ip(source);
         }
@@ -120,26 +115,26 @@ impl Engine {
             Some(local) if !local.ip().is_unspecified() => local,
             Some(local) => SocketAddr::new(source, local.port()),
             None => {
-                let any = self.sockets.by_inode[&inode].family.unspecified().ip();
-                SocketAddr::new(source, self.bind_datagrams(call, inode, any)?.port())
+                let wildcard_ip = self.sockets.by_inode[&inode].family.unspecified().ip();
+                SocketAddr::new(source, self.autobind_udp(call, inode, wildcard_ip)?.port())
             }
         };
         let count = bytes.len();
         self.count_written(call, count as u64)?;
         for datagram in datagrams {
-            if self.is_own(call.node, to.ip()) {
-                if !self.takes_datagram(call.node, from, to, settings.header, datagram) {
-                    self.datagram_refused_at(call.node, from, to);
+            if self.is_local_ip(call.node, to.ip()) {
+                if !self.enqueue_datagram(call.node, from, to, settings.header, datagram) {
+                    self.report_datagram_refused(call.node, from, to);
                 }
             } else if let (SocketAddr::V4(from), SocketAddr::V4(to)) = (from, to) {
                 self.count_burst(call, datagram.len() as u64)?;
-                self.send_out(call, inode, from, to, datagram.to_vec())?;
+                self.send_remote_datagram(call, inode, from, to, datagram.to_vec())?;
             }
         }
         Ok(count)
     }
 
-    fn send_out(
+    fn send_remote_datagram(
         &mut self,
         call: &Call,
         inode: u64,
@@ -152,7 +147,7 @@ impl Engine {
             return Err(Errno::EACCES);
         }
         if to.ip().is_multicast() || to.ip().is_broadcast() {
-            self.lacks(call.node, "multicast");
+            self.report_unsupported_feature(call.node, "multicast");
             return Ok(());
         }
         self.events.push(Event::Datagram { node: call.node, from, to, bytes });
@@ -162,10 +157,10 @@ impl Engine {
     /// Brings a datagram to whoever takes it on a node. `false` if nobody does: a machine says so to the sender, whom
     /// [`Engine::datagram_refused`] tells. One without power says nothing, and this is `true`.
     pub fn deliver_datagram(&mut self, node: NodeId, from: SocketAddrV4, to: SocketAddrV4, bytes: &[u8]) -> bool {
-        self.is_off(node) || self.takes_datagram(node, from.into(), to.into(), IpHeader::default(), bytes)
+        self.is_off(node) || self.enqueue_datagram(node, from.into(), to.into(), IpHeader::default(), bytes)
     }
 
-    fn takes_datagram(
+    fn enqueue_datagram(
         &mut self,
         node: NodeId,
         from: SocketAddr,
@@ -173,16 +168,18 @@ impl Engine {
         header: IpHeader,
         bytes: &[u8],
     ) -> bool {
-        let takes = |with: Option<SocketAddr>| move |socket: &Socket| matches!(&socket.role, Role::Datagrams(datagrams) if datagrams.remote == with);
+        let has_peer = |peer: Option<SocketAddr>| move |socket: &Socket| matches!(&socket.role, Role::Datagrams(datagrams) if datagrams.remote == peer);
         let (route, seed) = ((from, to), self.seed);
         loop {
-            let connected = self.sockets.responsible(node, route, seed, takes(Some(from)));
-            let found = connected.or_else(|| self.sockets.responsible(node, route, seed, takes(None)));
-            let Some((inode, socket)) = found.and_then(|inode| Some((inode, self.sockets.by_inode.get_mut(&inode)?)))
+            let connected = self.sockets.find_receiver(node, route, seed, has_peer(Some(from)));
+            let receiver = connected.or_else(|| self.sockets.find_receiver(node, route, seed, has_peer(None)));
+            let Some((inode, socket)) =
+                receiver.and_then(|inode| Some((inode, self.sockets.by_inode.get_mut(&inode)?)))
             else {
                 return false;
             };
-            let message = Message { from: socket.family.shown(from), to: Some(to), header, bytes: bytes.to_vec() };
+            let message =
+                Message { from: socket.family.encode_sockaddr(from), to: Some(to), header, bytes: bytes.to_vec() };
             if socket.inbox().is_some_and(|inbox| inbox.push(message)) {
                 self.nodes[node.0].may_be_ready = true;
                 return true;
@@ -194,28 +191,28 @@ impl Engine {
 
     /// Nobody took what a program sent from one address to the other: if its socket has just this peer, its next call fails.
     pub fn datagram_refused(&mut self, node: NodeId, from: SocketAddrV4, to: SocketAddrV4) {
-        self.datagram_refused_at(node, from.into(), to.into());
+        self.report_datagram_refused(node, from.into(), to.into());
     }
 
-    fn datagram_refused_at(&mut self, node: NodeId, from: SocketAddr, to: SocketAddr) {
+    fn report_datagram_refused(&mut self, node: NodeId, from: SocketAddr, to: SocketAddr) {
         let is_sender = |socket: &&mut Socket| {
             socket.node == node
-                && matches!(&socket.role, Role::Datagrams(it) if it.remote == Some(to) && it.local == Some(from))
+                && matches!(&socket.role, Role::Datagrams(udp) if udp.remote == Some(to) && udp.local == Some(from))
         };
         if let Some(inbox) = self.sockets.by_inode.values_mut().find(is_sender).and_then(Socket::inbox) {
-            inbox.fail(Errno::ECONNREFUSED);
+            inbox.set_error(Errno::ECONNREFUSED);
             self.nodes[node.0].may_be_ready = true;
         }
     }
 
     /// Why an earlier datagram did not arrive, if the program was not notified yet.
-    pub(crate) fn take_datagram_error(&mut self, call: &Call, inode: u64) -> Result<Option<Errno>, Fault> {
+    pub(crate) fn take_datagram_error(&mut self, call: &Call, inode: u64) -> Result<Option<Errno>, CallError> {
         let inbox = self.sockets.by_inode.get_mut(&inode).and_then(Socket::inbox);
-        if !inbox.is_some_and(|inbox| inbox.has_failed()) {
+        if !inbox.is_some_and(|inbox| inbox.has_error()) {
             return Ok(None);
         }
-        let theirs = self.copy(call, call.int(0))?;
+        let program_fd = self.copy_descriptor(call, call.int_arg(0))?;
         let inbox = self.sockets.by_inode.get_mut(&inode).and_then(Socket::inbox);
-        Ok(inbox.and_then(|inbox| inbox.take_error(&theirs)))
+        Ok(inbox.and_then(|inbox| inbox.take_error(&program_fd)))
     }
 }

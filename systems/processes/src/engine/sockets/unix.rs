@@ -14,12 +14,12 @@ use nix::libc;
 use syscalls::Sysno as S;
 
 use crate::engine::Engine;
-use crate::engine::calls::{Action, Call, Fault};
+use crate::engine::calls::{Action, Call, CallError};
 use crate::engine::node::Node;
 use crate::engine::processor::Registers;
 use crate::engine::sockets::addresses::write_address;
-use crate::engine::sockets::places::Header;
-use crate::engine::tasks::After;
+use crate::engine::sockets::buffers::MsgHdr;
+use crate::engine::tasks::ExitAction;
 use crate::engine::vfs::{Access, FinalLink, errno};
 
 /// The size of a `sockaddr_un`: the address family, and a `sun_path` of 108 bytes.
@@ -27,11 +27,11 @@ const ADDRESS_BYTES: usize = 110;
 const FAMILY: [u8; 2] = (libc::AF_UNIX as u16).to_le_bytes();
 
 /// The offsets of `msg_namelen` and `msg_controllen` in a `msghdr`, which starts with `msg_name` and ends with `msg_flags`.
-const NAME_LENGTH: u64 = 8;
-const CONTROL_LENGTH: u64 = 40;
+const NAME_LENGTH_OFFSET: u64 = 8;
+const CONTROL_LENGTH_OFFSET: u64 = 40;
 
 /// The directory of symbolic links that keep the paths of sockets short, inside the node's system directory.
-const LINKS: &str = "s";
+const LINKS_DIR: &str = "s";
 
 /// The translations of a node's socket names. A name is the content of `sun_path`, without the null byte that ends a path.
 #[derive(Debug, Default)]
@@ -46,8 +46,8 @@ pub(crate) struct UnixNames {
 
 impl UnixNames {
     fn kernel_abstract_name(&mut self, name: &[u8], unique_prefix: &str) -> Vec<u8> {
-        if let Some(known) = self.abstract_names.get(name) {
-            return known.clone();
+        if let Some(existing_name) = self.abstract_names.get(name) {
+            return existing_name.clone();
         }
         let kernel_name = format!("\0{unique_prefix}/{}", self.abstract_names.len()).into_bytes();
         self.abstract_names.insert(name.to_vec(), kernel_name.clone());
@@ -69,14 +69,14 @@ impl UnixNames {
 
 impl Node {
     /// Returns a name for the socket at this real path, which may be too long for `sun_path`.
-    fn short_socket_path(&mut self, real: &Path) -> io::Result<Vec<u8>> {
-        let (Some(directory), Some(file_name)) = (real.parent(), real.file_name()) else {
+    fn short_socket_path(&mut self, real_path: &Path) -> io::Result<Vec<u8>> {
+        let (Some(directory), Some(file_name)) = (real_path.parent(), real_path.file_name()) else {
             return Err(Errno::ENOENT.into());
         };
         let count = self.unix_names.directories.len();
         let number = self.unix_names.directories.get(directory).copied().unwrap_or(count);
         if number == count {
-            let links = self.system_folder().join(LINKS);
+            let links = self.system_dir().join(LINKS_DIR);
             fs::create_dir_all(&links)?;
             let link = links.join(number.to_string());
             // A cluster directory that is used again still has the links of the previous run.
@@ -84,27 +84,32 @@ impl Node {
             symlink(directory, link)?;
             self.unix_names.directories.insert(directory.to_owned(), number);
         }
-        let path = self.short_system_path().join(LINKS).join(number.to_string()).join(file_name);
+        let path = self.short_system_path().join(LINKS_DIR).join(number.to_string()).join(file_name);
         Ok(path.into_os_string().into_encoded_bytes())
     }
 }
 
 impl Engine {
     /// Handles `bind` and `connect` on a Unix socket.
-    pub(crate) fn handle_unix_address(&mut self, call: &Call) -> Result<Action, Fault> {
+    pub(crate) fn handle_unix_address(&mut self, call: &Call) -> Result<Action, CallError> {
         let [_, addr, addrlen, ..] = call.args;
         let Some(address) = self.kernel_address(call, addr, addrlen)? else { return Ok(Action::Kernel) };
-        let note = self.node(call).clock.try_note(&address)?;
-        Ok(Action::Then(call.with(|args| (args[1], args[2]) = (note, address.len() as u64)), After::Restore))
+        let scratch_addr = self.node(call).clock.try_write_scratch(&address)?;
+        Ok(Action::KernelThen(
+            call.with_args(|args| (args[1], args[2]) = (scratch_addr, address.len() as u64)),
+            ExitAction::Restore,
+        ))
     }
 
     /// Returns the registers for a send on a Unix socket, if its destination must be translated.
-    pub(super) fn addressed(&mut self, call: &Call) -> Result<Option<Registers>, Fault> {
+    pub(super) fn translate_unix_destination(&mut self, call: &Call) -> Result<Option<Registers>, CallError> {
         let memory = call.memory();
         let (addr, addrlen) = match call.number {
             S::sendto => (call.args[4], call.args[5]),
-            S::sendmsg => (memory.word(call.args[1])?, u64::from(memory.half(call.args[1] + NAME_LENGTH)?)),
-            _ => return self.check_unaddressed(call).map(|()| None),
+            S::sendmsg => {
+                (memory.read_u64(call.args[1])?, u64::from(memory.read_u32(call.args[1] + NAME_LENGTH_OFFSET)?))
+            }
+            _ => return self.reject_sendmmsg_addresses(call).map(|()| None),
         };
         if addr == 0 {
             return Ok(None);
@@ -112,21 +117,21 @@ impl Engine {
         let Some(address) = self.kernel_address(call, addr, addrlen)? else { return Ok(None) };
         let clock = &self.node(call).clock;
         if call.number == S::sendto {
-            let note = clock.try_note(&address)?;
-            return Ok(Some(call.with(|args| (args[4], args[5]) = (note, address.len() as u64))));
+            let scratch_addr = clock.try_write_scratch(&address)?;
+            return Ok(Some(call.with_args(|args| (args[4], args[5]) = (scratch_addr, address.len() as u64))));
         }
-        let header = memory.bytes(call.args[1], Header::BYTES as usize)?;
-        let note = clock.note(&[]);
-        clock.try_note(&with_name(header, note, &address))?;
-        Ok(Some(call.with(|args| args[1] = note)))
+        let header = memory.read_bytes(call.args[1], MsgHdr::BYTES as usize)?;
+        let scratch_addr = clock.write_scratch(&[]);
+        clock.try_write_scratch(&msghdr_with_name(header, scratch_addr, &address))?;
+        Ok(Some(call.with_args(|args| args[1] = scratch_addr)))
     }
 
     /// Refuses a `sendmmsg` that names destinations, because these are not translated.
-    fn check_unaddressed(&mut self, call: &Call) -> Result<(), Fault> {
+    fn reject_sendmmsg_addresses(&mut self, call: &Call) -> Result<(), CallError> {
         let [_, msgvec, vlen, ..] = call.args;
         for index in 0..vlen.min(libc::UIO_MAXIOV as u64) {
-            if call.memory().word(msgvec + index * Header::MANY_BYTES)? != 0 {
-                self.lacks(call.node, "sendmmsg with Unix socket addresses");
+            if call.memory().read_u64(msgvec + index * MsgHdr::MMSGHDR_BYTES)? != 0 {
+                self.report_unsupported_feature(call.node, "sendmmsg with Unix socket addresses");
                 return Err(Errno::EOPNOTSUPP.into());
             }
         }
@@ -134,24 +139,24 @@ impl Engine {
     }
 
     /// Returns the address to give to the kernel, or `None` if the program's address needs no translation.
-    fn kernel_address(&mut self, call: &Call, addr: u64, addrlen: u64) -> Result<Option<Vec<u8>>, Fault> {
+    fn kernel_address(&mut self, call: &Call, addr: u64, addrlen: u64) -> Result<Option<Vec<u8>>, CallError> {
         let length = addrlen as u32 as usize;
         if !(FAMILY.len()..=ADDRESS_BYTES).contains(&length) {
             return Ok(None);
         }
-        let address = call.memory().bytes(addr, length)?;
+        let address = call.memory().read_bytes(addr, length)?;
         let Some(name) = parse_name(&address) else { return Ok(None) };
         if name.starts_with(&[0]) {
             let unique_prefix = format!("{}/unix/{}", self.sockets.prefix, call.node.0);
             return Ok(Some(format_address(&self.node(call).unix_names.kernel_abstract_name(name, &unique_prefix))));
         }
-        let binds = call.number == S::bind;
+        let is_bind = call.number == S::bind;
         let file =
-            self.resolve(call, libc::AT_FDCWD, name, if binds { FinalLink::Never } else { FinalLink::Follow })?;
-        if binds && file.file_type().is_some() {
+            self.resolve(call, libc::AT_FDCWD, name, if is_bind { FinalLink::Never } else { FinalLink::Follow })?;
+        if is_bind && file.file_type().is_some() {
             return Err(Errno::EADDRINUSE.into());
         }
-        let file = self.prepare_access(call, file, if binds { Access::Create } else { Access::Read })?;
+        let file = self.prepare_access(call, file, if is_bind { Access::Create } else { Access::Read })?;
         if !file.needs_rewrite() {
             return Ok(None);
         }
@@ -160,68 +165,69 @@ impl Engine {
         if FAMILY.len() + kernel_name.len() >= ADDRESS_BYTES {
             return Err(Errno::ENAMETOOLONG.into());
         }
-        if binds {
+        if is_bind {
             node.unix_names.visible_names.insert(kernel_name.clone(), name.to_vec());
         }
         Ok(Some(format_address(&kernel_name)))
     }
 
     /// Runs a call that returns the address of a Unix socket. The kernel writes to the engine's memory, where no address is truncated.
-    pub(super) fn receive_unix_address(&mut self, call: &Call) -> Result<Action, Fault> {
+    pub(super) fn receive_unix_address(&mut self, call: &Call) -> Result<Action, CallError> {
         let (addr, _) = address_destination(call)?;
         if addr == 0 {
-            return Ok(Action::Then(call.entry, After::Restore));
+            return Ok(Action::KernelThen(call.entry, ExitAction::Restore));
         }
         let header = match call.number {
-            S::recvmsg => call.memory().bytes(call.args[1], Header::BYTES as usize)?,
-            _ => vec![0; Header::BYTES as usize],
+            S::recvmsg => call.memory().read_bytes(call.args[1], MsgHdr::BYTES as usize)?,
+            _ => vec![0; MsgHdr::BYTES as usize],
         };
         let clock = &self.node(call).clock;
-        let note = clock.note(&[]);
-        clock.note(&with_name(header, note, &[0; ADDRESS_BYTES]));
-        let destination = (note + Header::BYTES, note + NAME_LENGTH);
-        let registers = call.with(|args| match call.number {
-            S::recvmsg => args[1] = note,
+        let scratch_addr = clock.write_scratch(&[]);
+        clock.write_scratch(&msghdr_with_name(header, scratch_addr, &[0; ADDRESS_BYTES]));
+        let destination = (scratch_addr + MsgHdr::BYTES, scratch_addr + NAME_LENGTH_OFFSET);
+        let registers = call.with_args(|args| match call.number {
+            S::recvmsg => args[1] = scratch_addr,
             S::recvfrom => (args[4], args[5]) = destination,
             _ => (args[1], args[2]) = destination,
         });
-        Ok(Action::Then(registers, After::Follow(return_address)))
+        Ok(Action::KernelThen(registers, ExitAction::Callback(return_address)))
     }
 }
 
 /// Gives the program the visible form of the address that the kernel returned.
-fn return_address(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, Fault> {
+fn return_address(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, CallError> {
     if result < 0 {
         return Ok(result);
     }
     let memory = call.memory();
-    let note = engine.node(call).clock.note(&[]);
-    let length = (memory.half(note + NAME_LENGTH)? as usize).min(ADDRESS_BYTES);
-    let mut address = memory.bytes(note + Header::BYTES, length)?;
+    let scratch_addr = engine.node(call).clock.write_scratch(&[]);
+    let length = (memory.read_u32(scratch_addr + NAME_LENGTH_OFFSET)? as usize).min(ADDRESS_BYTES);
+    let mut address = memory.read_bytes(scratch_addr + MsgHdr::BYTES, length)?;
     if let Some(name) = parse_name(&address) {
         address = format_address(&engine.node(call).unix_names.visible_name(name));
     }
     if call.number == S::recvmsg {
-        let outputs = memory.bytes(note + CONTROL_LENGTH, (Header::BYTES - CONTROL_LENGTH) as usize)?;
-        memory.write(call.args[1] + CONTROL_LENGTH, &outputs)?;
+        let outputs = memory
+            .read_bytes(scratch_addr + CONTROL_LENGTH_OFFSET, (MsgHdr::BYTES - CONTROL_LENGTH_OFFSET) as usize)?;
+        memory.write(call.args[1] + CONTROL_LENGTH_OFFSET, &outputs)?;
     }
     let (addr, addrlen) = address_destination(call)?;
-    write_address(memory, addr, addrlen, memory.half(addrlen)?, &address)?;
+    write_address(memory, addr, addrlen, memory.read_u32(addrlen)?, &address)?;
     Ok(result)
 }
 
 /// Returns the pointers to the address and to its length, for a call that returns an address.
 pub(super) fn address_destination(call: &Call) -> Result<(u64, u64), Errno> {
     Ok(match call.number {
-        S::recvmsg => (call.memory().word(call.args[1])?, call.args[1] + NAME_LENGTH),
+        S::recvmsg => (call.memory().read_u64(call.args[1])?, call.args[1] + NAME_LENGTH_OFFSET),
         S::recvfrom => (call.args[4], call.args[5]),
         _ => (call.args[1], call.args[2]),
     })
 }
 
 /// Returns a `msghdr` for the memory at `start`, followed by the address that it points to.
-fn with_name(mut header: Vec<u8>, start: u64, address: &[u8]) -> Vec<u8> {
-    header[..8].copy_from_slice(&(start + Header::BYTES).to_le_bytes());
+fn msghdr_with_name(mut header: Vec<u8>, start: u64, address: &[u8]) -> Vec<u8> {
+    header[..8].copy_from_slice(&(start + MsgHdr::BYTES).to_le_bytes());
     header[8..12].copy_from_slice(&(address.len() as u32).to_le_bytes());
     header.extend(address);
     header

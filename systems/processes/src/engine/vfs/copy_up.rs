@@ -12,7 +12,7 @@ use nix::errno::Errno;
 use nix::unistd::{AccessFlags, access};
 
 use super::lookup::Entry;
-use super::{FileSystem, Layer, MountKind, Resolved, contains, errno};
+use super::{FileSystem, Layer, MountKind, ResolvedPath, errno, path_contains};
 
 /// What a system call is about to do with a path.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -51,7 +51,12 @@ impl Copies {
 
 impl FileSystem {
     /// Returns the file on which the kernel can perform the access without modifying the host. An error is the result of the system call.
-    pub(crate) fn prepare(&mut self, file: Resolved, access: Access, copies: &mut Copies) -> Result<Resolved, Errno> {
+    pub(crate) fn prepare_for_access(
+        &mut self,
+        file: ResolvedPath,
+        access: Access,
+        copies: &mut Copies,
+    ) -> Result<ResolvedPath, Errno> {
         let access = match (self.mount_kind(&file.logical), access) {
             _ if file.is_blocked => return Ok(file),
             (MountKind::Node, _) if file.logical.parent() != Some(Path::new("/")) => return Ok(file),
@@ -64,16 +69,16 @@ impl FileSystem {
             (_, Access::Read) => return Ok(file),
             (_, access) => access,
         };
-        if !self.copy_for(&file, access, copies)? {
+        if !self.copy_up_for_access(&file, access, copies)? {
             return Ok(file);
         }
         let entry = Entry { layer: Layer::Private, ..file.entry };
-        Ok(Resolved { real: self.real_path(&file.logical, Layer::Private), entry, ..file })
+        Ok(ResolvedPath { real: self.real_path(&file.logical, Layer::Private), entry, ..file })
     }
 
     /// Copies everything that the access needs. Returns whether the access must now go to the private layer.
-    fn copy_for(&mut self, file: &Resolved, access: Access, copies: &mut Copies) -> Result<bool, Errno> {
-        let Resolved { logical, entry, .. } = file;
+    fn copy_up_for_access(&mut self, file: &ResolvedPath, access: Access, copies: &mut Copies) -> Result<bool, Errno> {
+        let ResolvedPath { logical, entry, .. } = file;
         let Some(file_type) = entry.file_type else {
             if matches!(access, Access::Write | Access::Create | Access::Replace) {
                 self.copy_parent(logical, copies)?;
@@ -111,8 +116,8 @@ impl FileSystem {
 
     /// Returns whether a directory must stay in place because it is or contains a mount point, the project or the cluster.
     fn is_busy(&self, logical: &Path) -> bool {
-        let mut fixed = self.mounts.iter().map(|mount| &mount.point).chain(&self.project).chain([&self.cluster]);
-        fixed.any(|path| contains(logical, path))
+        let mut pinned_paths = self.mounts.iter().map(|mount| &mount.point).chain(&self.project).chain([&self.cluster]);
+        pinned_paths.any(|path| path_contains(logical, path))
     }
 
     fn is_empty(&self, logical: &Path, entry: Entry) -> Result<bool, Errno> {
@@ -195,7 +200,7 @@ fn copy_content(original: &Path, target: &Path) -> io::Result<File> {
 }
 
 /// Packages install data directories such as `/var/lib/redis` for another user. The node gets an empty directory in their place.
-fn is_unreadable_host_directory(file: &Resolved) -> bool {
+fn is_unreadable_host_directory(file: &ResolvedPath) -> bool {
     file.entry.layer == Layer::Host
         && file.entry.is_directory()
         && access(&file.real, AccessFlags::R_OK | AccessFlags::X_OK) == Err(Errno::EACCES)

@@ -7,7 +7,7 @@ use landlock::{
     ABI, AccessFs, CompatLevel, Compatible, Ruleset, RulesetAttr, RulesetCreatedAttr, RulesetError, path_beneath_rules,
 };
 
-use super::{FileSystem, MountKind, SYSTEM};
+use super::{FileSystem, MountKind, SYSTEM_DIR};
 use crate::engine::files::devices::{HARMLESS_DEVICES, TERMINALS};
 
 impl FileSystem {
@@ -18,10 +18,10 @@ impl FileSystem {
 
     fn create_ruleset(&self) -> Result<Option<OwnedFd>, RulesetError> {
         let writes = AccessFs::from_write(ABI::V3);
-        let own = [self.cluster.join(&self.node_name), self.cluster.join(SYSTEM).join(&self.node_name)];
-        let shared = self.mounts.iter().filter(|mount| mount.kind == MountKind::Shared).map(|mount| &mount.point);
+        let node_dirs = [self.cluster.join(&self.node_name), self.cluster.join(SYSTEM_DIR).join(&self.node_name)];
+        let shared_dirs = self.mounts.iter().filter(|mount| mount.kind == MountKind::Shared).map(|mount| &mount.point);
         // The rule for `/proc` cannot be narrower, because the directories of the node's processes do not exist yet.
-        let special = HARMLESS_DEVICES.into_iter().chain([TERMINALS, "/proc"]).map(PathBuf::from);
+        let special_paths = HARMLESS_DEVICES.into_iter().chain([TERMINALS, "/proc"]).map(PathBuf::from);
         let ruleset = Ruleset::default()
             // The first version of Landlock (Linux 5.13 to 5.18) forbids every rename from one directory to another.
             .set_compatibility(CompatLevel::HardRequirement)
@@ -29,8 +29,8 @@ impl FileSystem {
             .set_compatibility(CompatLevel::BestEffort)
             .handle_access(writes)?
             .create()?
-            .add_rules(path_beneath_rules(own.iter().chain(shared), writes))?
-            .add_rules(path_beneath_rules(special, AccessFs::WriteFile | AccessFs::Truncate))?;
+            .add_rules(path_beneath_rules(node_dirs.iter().chain(shared_dirs), writes))?
+            .add_rules(path_beneath_rules(special_paths, AccessFs::WriteFile | AccessFs::Truncate))?;
         Ok(ruleset.into())
     }
 }

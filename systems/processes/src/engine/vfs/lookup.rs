@@ -7,7 +7,7 @@ use std::io;
 use std::os::unix::fs::{DirEntryExt, FileTypeExt};
 use std::path::Path;
 
-use super::{FileSystem, Layer, Mount, MountKind, NODE, SYSTEM, contains};
+use super::{FileSystem, Layer, Mount, MountKind, NODE_DIR, SYSTEM_DIR, path_contains};
 
 /// The result of looking up a logical path.
 #[derive(Clone, Copy, Debug)]
@@ -32,14 +32,14 @@ impl Entry {
 
 /// An entry of a directory listing.
 #[derive(Debug)]
-pub(crate) struct Listed {
+pub(crate) struct ListingEntry {
     pub(crate) inode: u64,
     pub(crate) file_type: FileType,
     pub(crate) layer: Layer,
 }
 
 /// The state of a logical path in the host layer.
-enum OnHost {
+enum HostLookup {
     Found(FileType),
     Missing,
     /// The host may have a file there, but the node must not see it.
@@ -49,14 +49,14 @@ enum OnHost {
 impl FileSystem {
     /// Looks up a logical path. The entry of its parent directory is optional, and saves a system call.
     pub(super) fn lookup(&self, logical: &Path, parent: Option<Entry>) -> Entry {
-        let mount = self.mount_of(logical);
+        let mount = self.containing_mount(logical);
         let entry = |file_type, layer| Entry { file_type, layer, is_merged: false };
         let parent_is_on_host = parent.is_some_and(|parent| parent.layer == Layer::Host);
         if mount.private.is_some() && (!parent_is_on_host || mount.point.as_os_str() == logical) {
             match self.real_path(logical, Layer::Private).symlink_metadata() {
                 Ok(metadata) => {
                     let is_merged = metadata.is_dir()
-                        && matches!(self.on_host(logical, mount), OnHost::Found(file_type) if file_type.is_dir());
+                        && matches!(self.lookup_on_host(logical, mount), HostLookup::Found(file_type) if file_type.is_dir());
                     return Entry { file_type: Some(metadata.file_type()), layer: Layer::Private, is_merged };
                 }
                 Err(error) if error.kind() == io::ErrorKind::NotFound => {}
@@ -64,35 +64,37 @@ impl FileSystem {
                 Err(_) => return entry(None, Layer::Private),
             }
         }
-        match self.on_host(logical, mount) {
-            OnHost::Found(file_type) => entry(Some(file_type), Layer::Host),
-            OnHost::Missing if mount.private.is_none() || mount.kind == MountKind::Root => entry(None, Layer::Host),
-            OnHost::Missing | OnHost::Hidden => entry(None, Layer::Private),
+        match self.lookup_on_host(logical, mount) {
+            HostLookup::Found(file_type) => entry(Some(file_type), Layer::Host),
+            HostLookup::Missing if mount.private.is_none() || mount.kind == MountKind::Root => entry(None, Layer::Host),
+            HostLookup::Missing | HostLookup::Hidden => entry(None, Layer::Private),
         }
     }
 
-    fn on_host(&self, logical: &Path, mount: &Mount) -> OnHost {
+    fn lookup_on_host(&self, logical: &Path, mount: &Mount) -> HostLookup {
         if mount.private.is_none() {
-            return logical.symlink_metadata().map_or(OnHost::Missing, |metadata| OnHost::Found(metadata.file_type()));
+            return logical
+                .symlink_metadata()
+                .map_or(HostLookup::Missing, |metadata| HostLookup::Found(metadata.file_type()));
         }
         let is_detached = !self.detached.is_empty() && logical.ancestors().any(|path| self.detached.contains(path));
         if mount.kind == MountKind::Node || is_detached {
-            return OnHost::Hidden;
+            return HostLookup::Hidden;
         }
         if let Some(&file_type) = self.host_types.borrow().get(logical.as_os_str()) {
-            return OnHost::Found(file_type);
+            return HostLookup::Found(file_type);
         }
         match logical.symlink_metadata().map(|metadata| metadata.file_type()) {
-            Ok(file_type) if self.is_hidden(logical, file_type, mount) => OnHost::Hidden,
+            Ok(file_type) if self.is_hidden(logical, file_type, mount) => HostLookup::Hidden,
             Ok(file_type) => {
                 if file_type.is_dir() || file_type.is_symlink() {
                     self.host_types.borrow_mut().insert(logical.into(), file_type);
                 }
-                OnHost::Found(file_type)
+                HostLookup::Found(file_type)
             }
-            Err(error) if error.kind() == io::ErrorKind::NotFound => OnHost::Missing,
+            Err(error) if error.kind() == io::ErrorKind::NotFound => HostLookup::Missing,
             // A directory that the user cannot read looks empty, so that a server can still create its files there.
-            Err(_) => OnHost::Hidden,
+            Err(_) => HostLookup::Hidden,
         }
     }
 
@@ -109,27 +111,27 @@ impl FileSystem {
 
     fn belongs_to_other_node(&self, logical: &Path) -> bool {
         let (true, Some(parent), Some(name)) =
-            (contains(&self.cluster, logical), logical.parent(), logical.file_name())
+            (path_contains(&self.cluster, logical), logical.parent(), logical.file_name())
         else {
             return false;
         };
-        let system = self.cluster.join(SYSTEM);
+        let system = self.cluster.join(SYSTEM_DIR);
         (parent == self.cluster || parent == system) && name != self.node_name && system.join(name).is_dir()
     }
 
     /// Lists the directory that a program has open. `handle` is a path that reaches the directory even if it was deleted, and `real` is
     /// its real path.
-    pub(crate) fn list(&self, handle: &Path, real: &Path) -> io::Result<BTreeMap<OsString, Listed>> {
+    pub(crate) fn list(&self, handle: &Path, real: &Path) -> io::Result<BTreeMap<OsString, ListingEntry>> {
         let (logical, layer) = self.logical_path(real);
         let entry = self.lookup(&logical, None);
-        if self.mount_of(&logical).private.is_none() || !entry.exists_in(Layer::Host) {
+        if self.containing_mount(&logical).private.is_none() || !entry.exists_in(Layer::Host) {
             return read_directory(handle, layer);
         }
         self.list_merged(&logical, entry)
     }
 
-    pub(super) fn list_merged(&self, logical: &Path, entry: Entry) -> io::Result<BTreeMap<OsString, Listed>> {
-        let mount = self.mount_of(logical);
+    pub(super) fn list_merged(&self, logical: &Path, entry: Entry) -> io::Result<BTreeMap<OsString, ListingEntry>> {
+        let mount = self.containing_mount(logical);
         let is_mount_point = mount.point == logical;
         let starts_empty = is_mount_point && mount.kind != MountKind::Root && self.project.as_deref() != Some(logical);
         let mut entries = BTreeMap::new();
@@ -138,9 +140,9 @@ impl FileSystem {
                 Err(error) if error.kind() == io::ErrorKind::PermissionDenied => BTreeMap::new(),
                 listing => listing?,
             };
-            entries.retain(|name, listed| {
+            entries.retain(|name, listing_entry| {
                 let child = logical.join(name);
-                !self.detached.contains(&child) && !self.is_hidden(&child, listed.file_type, mount)
+                !self.detached.contains(&child) && !self.is_hidden(&child, listing_entry.file_type, mount)
             });
         }
         if entry.layer == Layer::Private {
@@ -148,7 +150,7 @@ impl FileSystem {
         }
         if is_mount_point && mount.kind == MountKind::Root {
             let mut directories = read_directory(&self.cluster, Layer::Private)?;
-            entries.extend(directories.remove(&self.node_name).map(|node| (NODE[1..].into(), node)));
+            entries.extend(directories.remove(&self.node_name).map(|node| (NODE_DIR[1..].into(), node)));
         }
         Ok(entries)
     }
@@ -157,18 +159,19 @@ impl FileSystem {
 /// Returns whether a file marks a running server of the host, such as `/run/postgresql/.s.PGSQL.5432.lock`. The same server on a node
 /// would refuse to start.
 fn is_lock_file(logical: &Path) -> bool {
-    let is = |levels_up: usize, directory: &str| logical.ancestors().nth(levels_up) == Some(Path::new(directory));
+    let has_ancestor =
+        |levels_up: usize, directory: &str| logical.ancestors().nth(levels_up) == Some(Path::new(directory));
     logical.extension().is_some_and(|extension| extension == "lock" || extension == "pid")
-        && (is(1, "/tmp") || is(1, "/run") || is(2, "/run"))
+        && (has_ancestor(1, "/tmp") || has_ancestor(1, "/run") || has_ancestor(2, "/run"))
 }
 
-fn read_directory(path: &Path, layer: Layer) -> io::Result<BTreeMap<OsString, Listed>> {
+fn read_directory(path: &Path, layer: Layer) -> io::Result<BTreeMap<OsString, ListingEntry>> {
     let mut entries = BTreeMap::new();
     for entry in fs::read_dir(path)? {
         let entry = entry?;
         // An entry of `/proc` has no type if its process has just exited.
         let Ok(file_type) = entry.file_type() else { continue };
-        entries.insert(entry.file_name(), Listed { inode: entry.ino(), file_type, layer });
+        entries.insert(entry.file_name(), ListingEntry { inode: entry.ino(), file_type, layer });
     }
     Ok(entries)
 }

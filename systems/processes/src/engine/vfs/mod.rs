@@ -35,17 +35,17 @@ use std::path::{Path, PathBuf};
 use nix::errno::Errno;
 
 pub(crate) use self::copy_up::{Access, Copies};
-pub(crate) use self::resolve::{Caller, FinalLink, Resolved};
+pub(crate) use self::resolve::{Caller, FinalLink, ResolvedPath};
 use crate::program::{PROJECT_DIRECTORY, Program};
 
 /// The path at which programs see their node's directory.
-pub(crate) const NODE: &str = "/node";
+pub(crate) const NODE_DIR: &str = "/node";
 
 /// The directory of the cluster that holds everything except the node directories, in one subdirectory per node.
-pub(crate) const SYSTEM: &str = ".system";
+pub(crate) const SYSTEM_DIR: &str = ".system";
 
 /// The mount points whose private layer is in the node's system directory, with the name of that layer.
-const LAYERED: [(&str, MountKind, &str); 5] = [
+const LAYERED_MOUNTS: [(&str, MountKind, &str); 5] = [
     ("/", MountKind::Root, "root"),
     ("/tmp", MountKind::Temporary, "tmp"),
     ("/var/tmp", MountKind::Temporary, "var-tmp"),
@@ -103,10 +103,10 @@ pub(crate) struct FileSystem {
 impl FileSystem {
     /// Creates the directories of a node inside the cluster directory, whose path must be canonical.
     pub(crate) fn new(cluster: &Path, node_name: &str) -> io::Result<FileSystem> {
-        let system = cluster.join(SYSTEM).join(node_name);
-        let layered = LAYERED.map(|(point, kind, name)| (point, kind, Some(system.join(name))));
-        let others = [
-            (NODE, MountKind::Node, Some(cluster.join(node_name))),
+        let system = cluster.join(SYSTEM_DIR).join(node_name);
+        let layered_mounts = LAYERED_MOUNTS.map(|(point, kind, name)| (point, kind, Some(system.join(name))));
+        let other_mounts = [
+            (NODE_DIR, MountKind::Node, Some(cluster.join(node_name))),
             ("/proc", MountKind::Kernel, None),
             ("/sys", MountKind::Kernel, None),
         ];
@@ -118,7 +118,7 @@ impl FileSystem {
             detached: BTreeSet::new(),
             host_types: RefCell::default(),
         };
-        for (point, kind, private) in layered.into_iter().chain(others) {
+        for (point, kind, private) in layered_mounts.into_iter().chain(other_mounts) {
             private.iter().try_for_each(fs::create_dir_all)?;
             files.add_mount(Mount { point: point.into(), kind, private });
         }
@@ -144,12 +144,12 @@ impl FileSystem {
         self.mounts.sort_by_key(|mount| std::cmp::Reverse(mount.point.as_os_str().len()));
     }
 
-    fn mount_of(&self, logical: &Path) -> &Mount {
-        self.mounts.iter().find(|mount| contains(&mount.point, logical)).expect("the root contains every path")
+    fn containing_mount(&self, logical: &Path) -> &Mount {
+        self.mounts.iter().find(|mount| path_contains(&mount.point, logical)).expect("the root contains every path")
     }
 
     pub(crate) fn mount_kind(&self, logical: &Path) -> MountKind {
-        self.mount_of(logical).kind
+        self.containing_mount(logical).kind
     }
 
     /// Returns the real paths of the private layers of this kind.
@@ -159,7 +159,7 @@ impl FileSystem {
 
     /// Returns the real path of the private layer that receives the changes to a logical path.
     pub(crate) fn private_layer_of(&self, logical: &Path) -> Option<&Path> {
-        self.mount_of(logical).private.as_deref()
+        self.containing_mount(logical).private.as_deref()
     }
 
     /// Makes the host's files visible again after the private layers of this kind were emptied.
@@ -170,7 +170,7 @@ impl FileSystem {
     }
 
     fn real_path(&self, logical: &Path, layer: Layer) -> PathBuf {
-        let mount = self.mount_of(logical);
+        let mount = self.containing_mount(logical);
         match (layer, &mount.private) {
             (Layer::Private, Some(private)) => rebase(logical, &mount.point, private),
             _ => logical.to_owned(),
@@ -180,7 +180,7 @@ impl FileSystem {
     /// Returns the logical path and the layer of a real path.
     pub(crate) fn logical_path(&self, real: &Path) -> (PathBuf, Layer) {
         let in_private_layer = |mount: &Mount| {
-            let private = mount.private.as_deref().filter(|private| contains(private, real))?;
+            let private = mount.private.as_deref().filter(|private| path_contains(private, real))?;
             Some((rebase(real, private, &mount.point), Layer::Private))
         };
         self.mounts.iter().find_map(in_private_layer).unwrap_or_else(|| (real.to_owned(), Layer::Host))
@@ -189,7 +189,7 @@ impl FileSystem {
     /// Returns the visible path for a logical path. The two differ only inside the project directory.
     pub(crate) fn visible_path(&self, logical: PathBuf) -> PathBuf {
         match &self.project {
-            Some(project) if project.parent().is_some() && contains(project, &logical) => {
+            Some(project) if project.parent().is_some() && path_contains(project, &logical) => {
                 rebase(&logical, project, Path::new(PROJECT_DIRECTORY))
             }
             _ => logical,
@@ -198,7 +198,7 @@ impl FileSystem {
 }
 
 /// Returns whether `path` is `directory` or lies below it. Both must be normalized. This is much faster than [`Path::starts_with`].
-fn contains(directory: &Path, path: &Path) -> bool {
+fn path_contains(directory: &Path, path: &Path) -> bool {
     let directory = directory.as_os_str().as_bytes();
     let rest = path.as_os_str().as_bytes().strip_prefix(directory);
     rest.is_some_and(|rest| rest.is_empty() || rest[0] == b'/' || directory == b"/")

@@ -9,7 +9,7 @@ use nix::errno::Errno;
 use nix::unistd::Pid;
 
 use super::lookup::Entry;
-use super::{FileSystem, Layer, MountKind, contains};
+use super::{FileSystem, Layer, MountKind, path_contains};
 use crate::program::PROJECT_DIRECTORY;
 
 /// The maximum number of symbolic links in one path, as in Linux.
@@ -21,7 +21,7 @@ pub(crate) struct Caller<'a> {
     pub(crate) pid: Pid,
     pub(crate) tid: Pid,
     /// Returns the real id of the node's thread that programs know by this number.
-    pub(crate) real_id: &'a dyn Fn(i32) -> Option<Pid>,
+    pub(crate) host_id: &'a dyn Fn(i32) -> Option<Pid>,
 }
 
 /// Whether a symbolic link in the last component of a path is followed.
@@ -36,7 +36,7 @@ pub(crate) enum FinalLink {
 
 /// The file that a path refers to.
 #[derive(Clone, Debug)]
-pub(crate) struct Resolved {
+pub(crate) struct ResolvedPath {
     pub(crate) logical: PathBuf,
     pub(super) entry: Entry,
     pub(super) real: PathBuf,
@@ -48,7 +48,7 @@ pub(crate) struct Resolved {
     pub(super) kernel_layer: Option<Layer>,
 }
 
-impl Resolved {
+impl ResolvedPath {
     /// Returns the real path, which is valid both in the engine and in the program.
     pub(crate) fn path(&self) -> PathBuf {
         let mut path = self.real.clone().into_os_string();
@@ -62,8 +62,8 @@ impl Resolved {
     }
 
     /// Marks the original path as one that the kernel must not be given.
-    pub(crate) fn always_rewritten(self) -> Resolved {
-        Resolved { kernel_layer: None, ..self }
+    pub(crate) fn always_rewritten(self) -> ResolvedPath {
+        ResolvedPath { kernel_layer: None, ..self }
     }
 
     /// Returns `None` if the file does not exist.
@@ -91,7 +91,7 @@ struct Walk<'a> {
     pending: Vec<OsString>,
     /// Whether the last component must be a directory.
     has_trailing_slash: bool,
-    links: u32,
+    links_followed: u32,
 }
 
 impl FileSystem {
@@ -102,7 +102,7 @@ impl FileSystem {
         start: &Path,
         path: &[u8],
         final_link: FinalLink,
-    ) -> Result<Resolved, Errno> {
+    ) -> Result<ResolvedPath, Errno> {
         let (logical, layer) = self.logical_path(start);
         let mut walk = Walk {
             files: self,
@@ -112,26 +112,26 @@ impl FileSystem {
             kernel_layer: Some(layer),
             pending: Vec::new(),
             has_trailing_slash: false,
-            links: 0,
+            links_followed: 0,
         };
         walk.push_path(path);
         // `rmdir("a/.")` and `rename("a/..", "b")` must fail, although these paths name directories.
         let last = path.rsplit(|&byte| byte == b'/').find(|name| !name.is_empty());
         let ends_with_dots = matches!(last, Some(b"." | b".."));
-        let follows = match final_link {
+        let follow_final_link = match final_link {
             FinalLink::Follow => true,
             FinalLink::NoFollow => walk.has_trailing_slash || ends_with_dots,
             FinalLink::Never => ends_with_dots,
         };
-        walk.run(follows)?;
+        walk.run(follow_final_link)?;
         Ok(walk.finish(ends_with_dots))
     }
 
     /// Looks up a logical path without following any symbolic link.
-    pub(crate) fn resolve_logical(&self, logical: PathBuf) -> Resolved {
+    pub(crate) fn resolve_logical(&self, logical: PathBuf) -> ResolvedPath {
         let entry = self.lookup(&logical, None);
         let real = self.real_path(&logical, entry.layer);
-        Resolved { logical, entry, real, suffix: Vec::new(), is_blocked: false, kernel_layer: None }
+        ResolvedPath { logical, entry, real, suffix: Vec::new(), is_blocked: false, kernel_layer: None }
     }
 }
 
@@ -143,12 +143,12 @@ impl Walk<'_> {
                 self.leave_directory();
                 continue;
             }
-            let follows = follows_final_link || !self.pending.is_empty();
-            if self.enter_project(&name) || follows && self.enter_own_process(&name) {
+            let follow_link = follows_final_link || !self.pending.is_empty();
+            if self.enter_project(&name) || follow_link && self.enter_proc_self(&name) {
                 continue;
             }
             let entry = self.enter(name);
-            if follows && entry.file_type.is_some_and(|file_type| file_type.is_symlink()) {
+            if follow_link && entry.file_type.is_some_and(|file_type| file_type.is_symlink()) {
                 if !self.follow_link(entry)? {
                     break;
                 }
@@ -161,7 +161,7 @@ impl Walk<'_> {
         Ok(())
     }
 
-    fn finish(self, ends_with_dots: bool) -> Resolved {
+    fn finish(self, ends_with_dots: bool) -> ResolvedPath {
         let Walk { files, logical, entry, kernel_layer, pending, has_trailing_slash, .. } = self;
         let mut entry = entry.unwrap_or_else(|| files.lookup(&logical, None));
         if logical.parent().is_none() {
@@ -176,7 +176,7 @@ impl Walk<'_> {
         }
         let is_blocked = !pending.is_empty() || ends_with_dots && !entry.is_directory();
         let real = files.real_path(&logical, entry.layer);
-        Resolved { logical, entry, real, suffix, is_blocked, kernel_layer }
+        ResolvedPath { logical, entry, real, suffix, is_blocked, kernel_layer }
     }
 
     /// Puts the components of a path in front of the remaining components.
@@ -195,7 +195,8 @@ impl Walk<'_> {
 
     /// The private layers of different mounts are not nested on the host, so the kernel cannot walk from one to another.
     fn cross_mount_point(&mut self) {
-        if self.kernel_layer == Some(Layer::Private) && self.files.mount_of(&self.logical).point == self.logical {
+        if self.kernel_layer == Some(Layer::Private) && self.files.containing_mount(&self.logical).point == self.logical
+        {
             self.kernel_layer = None;
         }
     }
@@ -207,9 +208,9 @@ impl Walk<'_> {
     }
 
     fn enter(&mut self, name: OsString) -> Entry {
-        let name = self.with_real_id(name);
+        let name = self.translate_proc_id(name);
         self.logical.push(name);
-        if contains(&self.files.cluster, &self.logical)
+        if path_contains(&self.files.cluster, &self.logical)
             && let (logical, Layer::Private) = self.files.logical_path(&self.logical)
         {
             // Programs learn the real paths of their private files from `/proc/self/maps`.
@@ -238,7 +239,7 @@ impl Walk<'_> {
     }
 
     /// Handles `/proc/self` and `/proc/thread-self`, which would refer to the engine if it followed these links itself.
-    fn enter_own_process(&mut self, name: &OsStr) -> bool {
+    fn enter_proc_self(&mut self, name: &OsStr) -> bool {
         if self.logical.as_os_str() != "/proc" {
             return false;
         }
@@ -253,18 +254,20 @@ impl Walk<'_> {
     }
 
     /// Translates a process or thread number in `/proc`. Processes of the host and of other nodes do not exist.
-    fn with_real_id(&mut self, name: OsString) -> OsString {
+    fn translate_proc_id(&mut self, name: OsString) -> OsString {
         let lists_ids = self.logical.as_os_str() == "/proc"
-            || contains(Path::new("/proc"), &self.logical) && self.logical.ends_with("task");
-        let Some(number) = name.to_str().filter(|_| lists_ids).and_then(|name| name.parse().ok()) else { return name };
+            || path_contains(Path::new("/proc"), &self.logical) && self.logical.ends_with("task");
+        let Some(virtual_id) = name.to_str().filter(|_| lists_ids).and_then(|name| name.parse().ok()) else {
+            return name;
+        };
         self.kernel_layer = None;
-        (self.caller.real_id)(number).map_or(0, Pid::as_raw).to_string().into()
+        (self.caller.host_id)(virtual_id).map_or(0, Pid::as_raw).to_string().into()
     }
 
     /// Continues at the target of the current symbolic link. Returns `false` if only the kernel can follow the link.
     fn follow_link(&mut self, link: Entry) -> Result<bool, Errno> {
-        self.links += 1;
-        if self.links > MAX_LINKS {
+        self.links_followed += 1;
+        if self.links_followed > MAX_LINKS {
             return Err(Errno::ELOOP);
         }
         let target = fs::read_link(self.files.real_path(&self.logical, link.layer));
@@ -304,6 +307,6 @@ impl FileSystem {
     }
 
     fn is_engine_file(&self, real: &Path) -> bool {
-        contains(&self.cluster.join(super::SYSTEM).join(&self.node_name), real)
+        path_contains(&self.cluster.join(super::SYSTEM_DIR).join(&self.node_name), real)
     }
 }

@@ -3,11 +3,11 @@
 use std::fs;
 use std::time::Duration;
 
-use super::{run_until, with};
-use crate::{DiskUse, Trouble};
+use super::{run_until, start_script};
+use crate::{DiskFault, DiskUse};
 
 #[test]
-fn a_full_disk_has_the_room_that_was_taken_before() {
+fn a_full_disk_allows_writes_to_allocated_space() {
     let script = "
 import os, time
 def tried(what, act):
@@ -28,18 +28,18 @@ tried('a folder:', lambda: os.mkdir('folder'))
 tried('in memory:', lambda: os.write(os.open('/dev/shm/file', os.O_CREAT | os.O_RDWR), b'text'))
 time.sleep(2)
 tried('later:', lambda: os.pwrite(written, b'b', 12_288))";
-    let (_folder, mut engine, node) = with(script);
+    let (_dir, mut engine, node) = start_script(script);
     run_until(&mut engine, Duration::from_secs(1));
-    engine.trouble_disk(node, Trouble { full: true, ..Trouble::default() });
+    engine.set_disk_fault(node, DiskFault { full: true, ..DiskFault::default() });
     run_until(&mut engine, Duration::from_secs(3));
     assert_eq!(engine.take_disk_use(node), DiskUse { refused_writes: 3, syncs: 0, is_syncing: false });
-    engine.trouble_disk(node, Trouble::default());
+    engine.set_disk_fault(node, DiskFault::default());
     run_until(&mut engine, Duration::from_secs(5));
-    let log = fs::read_to_string(engine.folder(node).join("log")).unwrap();
-    let full = "No space left on device";
-    let wanted = format!(
-        "free: 0\noverwritten: 10000\nreserved: 10000\nin its last block: 1\na part: 7288\nappended: {full}\n\
-         more reserved: {full}\na folder: {full}\nin memory: 4\nlater: 1\n"
+    let log = fs::read_to_string(engine.node_dir(node).join("log")).unwrap();
+    let enospc_message = "No space left on device";
+    let expected = format!(
+        "free: 0\noverwritten: 10000\nreserved: 10000\nin its last block: 1\na part: 7288\nappended: {enospc_message}\n\
+         more reserved: {enospc_message}\na folder: {enospc_message}\nin memory: 4\nlater: 1\n"
     );
-    assert_eq!(log, wanted);
+    assert_eq!(log, expected);
 }

@@ -6,8 +6,8 @@ mod power;
 use std::fs;
 use std::time::Duration;
 
-use super::{installed, single};
-use crate::{DiskUse, Engine, Event, NodeId, Program, Trouble};
+use super::{find_program, single_node_engine};
+use crate::{DiskFault, DiskUse, Engine, Event, NodeId, Program};
 
 /// Runs a node until `until`.
 fn run_until(engine: &mut Engine, until: Duration) -> Vec<Event> {
@@ -23,14 +23,14 @@ fn run_until(engine: &mut Engine, until: Duration) -> Vec<Event> {
 }
 
 /// A node on which this script runs.
-fn with(script: &str) -> (tempfile::TempDir, Engine, NodeId) {
-    let python = installed("python3");
-    let (folder, mut engine, node) = single(1);
+fn start_script(script: &str) -> (tempfile::TempDir, Engine, NodeId) {
+    let python = find_program("python3");
+    let (dir, mut engine, node) = single_node_engine(1);
     engine.start(node, &Program::new(python).args(["-u", "-c", script])).unwrap();
-    (folder, engine, node)
+    (dir, engine, node)
 }
 
-const WRITES: &str = "
+const WRITE_SCRIPT: &str = "
 import os, time
 file = os.open('f', os.O_RDWR | os.O_CREAT)
 os.write(file, b'first')
@@ -44,43 +44,45 @@ print('done')
 time.sleep(1000)";
 
 #[test]
-fn a_loss_of_power_leaves_what_was_synced() {
-    let (_folder, mut engine, node) = with(WRITES);
+fn power_loss_keeps_only_synced_data() {
+    let (_dir, mut engine, node) = start_script(WRITE_SCRIPT);
     run_until(&mut engine, Duration::from_secs(1));
-    let read = |engine: &Engine, name| fs::read_to_string(engine.folder(node).join(name)).unwrap();
+    let read = |engine: &Engine, name| fs::read_to_string(engine.node_dir(node).join(name)).unwrap();
     assert_eq!((read(&engine, "f"), read(&engine, "never")), ("FIrst second".into(), "synced".into()));
     assert_eq!(engine.lose_power(node, 0).unwrap(), 13);
     assert_eq!(read(&engine, "f"), "first");
-    assert!(!engine.folder(node).join("never").exists());
+    assert!(!engine.node_dir(node).join("never").exists());
     assert_eq!(read(&engine, "log"), "done\n");
 }
 
 #[test]
-fn a_flipped_bit_is_one_bit_and_a_new_disk_is_empty_but_for_the_log() {
-    let (_folder, mut engine, node) = with(WRITES);
+fn flip_bit_changes_one_bit_and_replace_disk_keeps_only_the_log() {
+    let (_dir, mut engine, node) = start_script(WRITE_SCRIPT);
     run_until(&mut engine, Duration::from_secs(1));
     engine.kill(node).unwrap();
     // 12 bytes in the first file, and 6 in the second
     assert!(engine.flip_bit(node, 999, 0).unwrap());
-    let read = |name| fs::read_to_string(engine.folder(node).join(name)).unwrap();
+    let read = |name| fs::read_to_string(engine.node_dir(node).join(name)).unwrap();
     assert_eq!((read("f"), read("never")), ("FIrst second".into(), "syncee".into()));
     assert_eq!(engine.replace_disk(node).unwrap(), 18);
-    let left: Vec<_> = fs::read_dir(engine.folder(node)).unwrap().flatten().map(|entry| entry.file_name()).collect();
-    assert_eq!(left, ["log"]);
+    let remaining_files: Vec<_> =
+        fs::read_dir(engine.node_dir(node)).unwrap().flatten().map(|entry| entry.file_name()).collect();
+    assert_eq!(remaining_files, ["log"]);
     assert!(!engine.flip_bit(node, 0, 0).unwrap());
 }
 
 #[test]
-fn a_crash_leaves_all_files_and_kills_the_children_too() {
-    let (_folder, mut engine, node) = with(&WRITES.replace("time.sleep(1000)", "os.fork(); os.system('sleep 1000')"));
+fn a_crash_keeps_all_files_and_kills_child_processes() {
+    let (_dir, mut engine, node) =
+        start_script(&WRITE_SCRIPT.replace("time.sleep(1000)", "os.fork(); os.system('sleep 1000')"));
     run_until(&mut engine, Duration::from_secs(1));
     engine.kill(node).unwrap();
     assert!(!engine.is_running(node) && engine.next_timer().is_none());
-    assert_eq!(fs::read_to_string(engine.folder(node).join("f")).unwrap(), "FIrst second");
+    assert_eq!(fs::read_to_string(engine.node_dir(node).join("f")).unwrap(), "FIrst second");
 }
 
 #[test]
-fn a_full_disk_takes_nothing_and_a_broken_one_does_not_sync() {
+fn a_full_disk_rejects_writes_and_a_failing_disk_rejects_syncs() {
     let script = "
 import os, time
 file = os.open('f', os.O_RDWR | os.O_CREAT)
@@ -90,23 +92,27 @@ for _ in range(3):
         try: act(); print('did')
         except OSError as error: print(error.strerror, round(time.monotonic() - start))
     time.sleep(10)";
-    let (_folder, mut engine, node) = with(script);
+    let (_dir, mut engine, node) = start_script(script);
     run_until(&mut engine, Duration::from_secs(5));
     assert_eq!(engine.take_disk_use(node), DiskUse { refused_writes: 0, syncs: 1, is_syncing: false });
-    engine.trouble_disk(node, Trouble { full: true, ..Trouble::default() });
+    engine.set_disk_fault(node, DiskFault { full: true, ..DiskFault::default() });
     run_until(&mut engine, Duration::from_secs(15));
     assert_eq!(engine.take_disk_use(node), DiskUse { refused_writes: 1, syncs: 1, is_syncing: false });
-    engine.trouble_disk(node, Trouble { sync_fails: true, sync_takes: Duration::from_secs(2), ..Trouble::default() });
+    engine.set_disk_fault(
+        node,
+        DiskFault { sync_fails: true, sync_takes: Duration::from_secs(2), ..DiskFault::default() },
+    );
     run_until(&mut engine, Duration::from_secs(21));
     assert_eq!(engine.take_disk_use(node), DiskUse { refused_writes: 0, syncs: 0, is_syncing: true });
     run_until(&mut engine, Duration::from_secs(25));
-    let log = fs::read_to_string(engine.folder(node).join("log")).unwrap();
+    let log = fs::read_to_string(engine.node_dir(node).join("log")).unwrap();
     assert_eq!(log, "did\ndid\nNo space left on device 0\ndid\ndid\nInput/output error 2\n");
 }
 
 #[test]
-fn a_paused_program_stands_and_finds_that_time_has_passed() {
-    let (_folder, mut engine, node) = with("import time\nwhile True: time.sleep(1); print(round(time.time()) % 1000)");
+fn a_paused_program_sees_time_jump_when_resumed() {
+    let (_dir, mut engine, node) =
+        start_script("import time\nwhile True: time.sleep(1); print(round(time.time()) % 1000)");
     run_until(&mut engine, Duration::from_millis(2500));
     engine.pause(node);
     assert_eq!(engine.next_timer(), None);
@@ -115,5 +121,5 @@ fn a_paused_program_stands_and_finds_that_time_has_passed() {
     run_until(&mut engine, Duration::from_millis(11_500));
     engine.set_clock(node, 500_000);
     run_until(&mut engine, Duration::from_millis(12_500));
-    assert_eq!(fs::read_to_string(engine.folder(node).join("log")).unwrap(), "1\n2\n10\n11\n512\n");
+    assert_eq!(fs::read_to_string(engine.node_dir(node).join("log")).unwrap(), "1\n2\n10\n11\n512\n");
 }

@@ -3,18 +3,24 @@
 use std::fs;
 use std::time::Duration;
 
-use super::{run_until, with};
-use crate::tests::{installed, single};
-use crate::{Program, Trouble};
+use super::{run_until, start_script};
+use crate::tests::{find_program, single_node_engine};
+use crate::{DiskFault, Program};
 
-/// What `finds` prints after a loss of power, before which `writes` ran for a second. `file(name, flags)` opens one for both of them.
-fn after(torn_permille: u16, writes: &str, finds: &str) -> String {
-    after_troubles(torn_permille, &[(1, Trouble::default())], writes, finds)
+/// What `read_script` prints after a loss of power, before which `write_script` ran for a second. `file(name, flags)`
+/// opens one for both of them.
+fn run_power_loss(torn_permille: u16, write_script: &str, read_script: &str) -> String {
+    run_power_loss_with_faults(torn_permille, &[(1, DiskFault::default())], write_script, read_script)
 }
 
 /// The same with a disk that has these troubles, each from the second before its own on.
-fn after_troubles(torn_permille: u16, troubles: &[(u64, Trouble)], writes: &str, finds: &str) -> String {
-    const BEGIN: &str = "import ctypes, fcntl, mmap, os, time
+fn run_power_loss_with_faults(
+    torn_permille: u16,
+    faults: &[(u64, DiskFault)],
+    write_script: &str,
+    read_script: &str,
+) -> String {
+    const PRELUDE: &str = "import ctypes, fcntl, mmap, os, time
 libc = ctypes.CDLL(None)
 def file(name, flags=0): return os.open(name, os.O_CREAT | os.O_RDWR | flags)
 def write(name, text, flags=0):
@@ -24,29 +30,29 @@ def write(name, text, flags=0):
 def sync(name='.'): os.fsync(os.open(name, os.O_RDONLY))
 def read(name): return open(name, 'rb').read().rstrip(b'\\0').decode() if os.path.exists(name) else None
 ";
-    let (_folder, mut engine, node) = with(&format!("{BEGIN}{writes}\ntime.sleep(1000)"));
-    for &(until, trouble) in troubles {
-        engine.trouble_disk(node, trouble);
+    let (_dir, mut engine, node) = start_script(&format!("{PRELUDE}{write_script}\ntime.sleep(1000)"));
+    for &(until, fault) in faults {
+        engine.set_disk_fault(node, fault);
         run_until(&mut engine, Duration::from_secs(until));
     }
-    let log = engine.folder(node).join("log");
+    let log = engine.node_dir(node).join("log");
     assert_eq!(fs::read_to_string(&log).unwrap(), "", "the script that writes failed");
     engine.lose_power(node, torn_permille).unwrap();
-    engine.trouble_disk(node, Trouble::default());
-    let finds = Program::new("/usr/bin/python3").args(["-u", "-c", &format!("{BEGIN}{finds}")]);
-    engine.start(node, &finds).unwrap();
+    engine.set_disk_fault(node, DiskFault::default());
+    let read_script = Program::new("/usr/bin/python3").args(["-u", "-c", &format!("{PRELUDE}{read_script}")]);
+    engine.start(node, &read_script).unwrap();
     run_until(&mut engine, Duration::from_secs(100));
     fs::read_to_string(log).unwrap()
 }
 
-fn check(torn_permille: u16, writes: &str, finds: &str, wanted: &str) {
-    let found = after(torn_permille, writes, finds);
-    assert_eq!(found.trim(), wanted, "with {torn_permille} ‰ torn");
+fn assert_after_power_loss(torn_permille: u16, write_script: &str, read_script: &str, expected: &str) {
+    let output = run_power_loss(torn_permille, write_script, read_script);
+    assert_eq!(output.trim(), expected, "with {torn_permille} ‰ torn");
 }
 
 #[test]
-fn all_ways_to_sync_a_write_keep_it() {
-    let writes = "
+fn every_sync_method_makes_a_write_durable() {
+    let write_script = "
 for name, flags in ('O_DSYNC', os.O_DSYNC), ('O_SYNC', os.O_SYNC): write(name, b'text', flags)
 os.pwritev(file('RWF_DSYNC'), [b'te', b'xt'], 0, os.RWF_DSYNC)
 os.fsync(write('fsync', b'text'))
@@ -60,12 +66,17 @@ os.sync()
 memory[:4] = b'TEXT'
 write('overwritten', b'TEXT')";
     let names = "O_DSYNC O_SYNC RWF_DSYNC fsync fdatasync msync overwritten";
-    check(0, writes, &format!("print(*(name for name in '{names}'.split() if read(name) == 'text'))"), names);
+    assert_after_power_loss(
+        0,
+        write_script,
+        &format!("print(*(name for name in '{names}'.split() if read(name) == 'text'))"),
+        names,
+    );
 }
 
 #[test]
-fn what_was_not_synced_is_lost() {
-    let writes = "
+fn unsynced_writes_are_lost() {
+    let write_script = "
 names = 'write', 'sync_file_range', 'fcntl', 'map', 'async', 'cut', 'emptied'
 for name in names: os.fsync(write(name, b'old'))
 sync()
@@ -83,15 +94,15 @@ for name in 'map', 'async':
 os.truncate('cut', 2)
 os.write(file('cut', os.O_APPEND), b'new')
 open('emptied', 'w').write('n')";
-    let finds =
+    let read_script =
         "print(*(read(name) for name in ('write', 'sync_file_range', 'fcntl', 'map', 'async', 'cut', 'emptied')))";
-    check(0, writes, finds, "old old old old old old old");
-    check(1000, writes, finds, "new new new new new olnew n");
+    assert_after_power_loss(0, write_script, read_script, "old old old old old old old");
+    assert_after_power_loss(1000, write_script, read_script, "new new new new new olnew n");
 }
 
 #[test]
-fn a_file_that_was_cut_stays_so_when_it_is_synced() {
-    let writes = "
+fn a_synced_truncation_is_durable() {
+    let write_script = "
 for name in 'fsync', 'O_DSYNC', 'grown': os.fsync(write(name, b'old' * 5000))
 sync()
 for name in 'fsync', 'O_DSYNC', 'grown': os.truncate(name, 4)
@@ -100,17 +111,17 @@ write('O_DSYNC', b'N', os.O_DSYNC)
 os.truncate('grown', 9000)
 os.fsync(file('grown'))
 os.truncate('grown', 20000)";
-    check(
+    assert_after_power_loss(
         0,
-        writes,
+        write_script,
         "print(read('fsync'), read('O_DSYNC'), read('grown'), os.stat('grown').st_size)",
         "oldo Nldo oldo 9000",
     );
 }
 
 #[test]
-fn a_folder_that_came_and_went_takes_nothing_with_it() {
-    let writes = "
+fn a_file_moved_through_a_temporary_directory_is_restored() {
+    let write_script = "
 os.fsync(write('kept', b'text'))
 sync()
 os.mkdir('passing')
@@ -118,12 +129,17 @@ os.rename('kept', 'passing/kept')
 os.rename('passing/kept', 'moved')
 os.rmdir('passing')
 os.mkdir('next')";
-    check(0, writes, "print(read('kept'), *filter(os.path.exists, ('passing', 'moved', 'next')))", "text");
+    assert_after_power_loss(
+        0,
+        write_script,
+        "print(read('kept'), *filter(os.path.exists, ('passing', 'moved', 'next')))",
+        "text",
+    );
 }
 
 #[test]
-fn names_go_back_to_the_last_sync_of_a_folder() {
-    let writes = "
+fn directory_entries_revert_to_the_last_directory_sync() {
+    let write_script = "
 os.makedirs('folder/inner')
 for name in 'replaced', 'renamed', 'removed', 'linked', 'folder/moved': os.fsync(write(name, name.encode()))
 sync()
@@ -138,31 +154,31 @@ os.rmdir('folder/inner')
 os.rename('folder', 'renamed folder')
 os.mkdir('made')
 write('made/file', b'text')";
-    let finds = "
+    let read_script = "
 print(*(name for name in sorted(os.listdir('.')) if name not in ('log', 'other')), *sorted(os.listdir('folder')))
 print(*map(read, ('replaced', 'renamed', 'removed', 'folder/moved')), os.stat('linked').st_nlink)";
-    let old = "folder linked removed renamed replaced inner moved\nreplaced renamed removed folder/moved 1";
-    check(0, writes, finds, old);
-    let synced = format!("{writes}\nsync('made')");
-    let finds =
+    let old_listing = "folder linked removed renamed replaced inner moved\nreplaced renamed removed folder/moved 1";
+    assert_after_power_loss(0, write_script, read_script, old_listing);
+    let synced_script = format!("{write_script}\nsync('made')");
+    let read_script =
         "print(*(name for name in sorted(os.listdir('.')) if name != 'log'), read('replaced'), read('made/file'))";
-    let new = "link linked made moved new name renamed folder replaced symlink new ";
-    check(0, &synced, finds, new.trim());
-    check(1000, writes, finds, &format!("{new}text"));
+    let new_listing = "link linked made moved new name renamed folder replaced symlink new ";
+    assert_after_power_loss(0, &synced_script, read_script, new_listing.trim());
+    assert_after_power_loss(1000, write_script, read_script, &format!("{new_listing}text"));
 }
 
 #[test]
-fn the_sync_of_a_new_file_keeps_its_name_only_by_luck() {
-    let writes = "for number in range(40): os.fsync(write(f'{number}', b'text'))";
-    let finds = "found = [read(name) for name in os.listdir('.') if name != 'log']; print(len(found), {*found})";
-    let found = after(0, writes, finds);
-    let kept: u32 = found.split(' ').next().unwrap().parse().unwrap();
-    assert!((5..35).contains(&kept) && found.ends_with("{'text'}\n"), "{found}");
+fn fsync_of_a_new_file_does_not_guarantee_its_directory_entry() {
+    let write_script = "for number in range(40): os.fsync(write(f'{number}', b'text'))";
+    let read_script = "found = [read(name) for name in os.listdir('.') if name != 'log']; print(len(found), {*found})";
+    let output = run_power_loss(0, write_script, read_script);
+    let surviving_count: u32 = output.split(' ').next().unwrap().parse().unwrap();
+    assert!((5..35).contains(&surviving_count) && output.ends_with("{'text'}\n"), "{output}");
 }
 
 #[test]
-fn what_a_failed_sync_gave_up_is_lost_though_the_next_one_succeeds() {
-    let writes = "
+fn data_of_a_failed_sync_is_lost_even_if_the_next_sync_succeeds() {
+    let write_script = "
 for name in 'given up', 'written again': os.fsync(write(name, b'old '))
 sync()
 files = [write(name, b'new', os.O_APPEND) for name in ('given up', 'written again')]
@@ -173,31 +189,31 @@ for file in files:
 time.sleep(2)
 os.write(files[1], b'er')
 for file in files: os.fsync(file)";
-    let finds = "print(read('given up'), read('written again'), os.stat('given up').st_size)";
-    let fails = Trouble { sync_fails: true, ..Trouble::default() };
-    let troubles = [(1, Trouble::default()), (3, fails), (5, Trouble::default())];
-    let found = after_troubles(0, &troubles, writes, finds);
-    assert_eq!(found, "old  old newer 7\n");
+    let read_script = "print(read('given up'), read('written again'), os.stat('given up').st_size)";
+    let failing_sync = DiskFault { sync_fails: true, ..DiskFault::default() };
+    let faults = [(1, DiskFault::default()), (3, failing_sync), (5, DiskFault::default())];
+    let output = run_power_loss_with_faults(0, &faults, write_script, read_script);
+    assert_eq!(output, "old  old newer 7\n");
 }
 
 #[test]
 fn a_torn_write_keeps_whole_sectors() {
-    let writes = "
+    let write_script = "
 log, page = file('log file'), file('page')
 os.write(log, b'a' * 100)
 os.write(page, b'a' * 8192)
 os.sync()
 os.write(log, b'b' * 5000)
 os.pwrite(page, b'b' * 8192, 0)";
-    let finds = "print(len(read('log file')) % 512, read('page').count('b') % 512, len(read('log file')), read('page').count('b'))";
-    check(300, writes, finds, "0 0 1536 2048");
-    check(0, writes, finds, "100 0 100 0");
-    check(1000, writes, finds, "492 0 5100 8192");
+    let read_script = "print(len(read('log file')) % 512, read('page').count('b') % 512, len(read('log file')), read('page').count('b'))";
+    assert_after_power_loss(300, write_script, read_script, "0 0 1536 2048");
+    assert_after_power_loss(0, write_script, read_script, "100 0 100 0");
+    assert_after_power_loss(1000, write_script, read_script, "492 0 5100 8192");
 }
 
 #[test]
-fn filesystems_in_memory_are_empty_and_tmp_keeps_what_was_synced() {
-    let writes = "
+fn power_loss_empties_tmpfs_and_keeps_synced_temporary_files() {
+    let write_script = "
 write('/dev/shm/memory', b'text')
 write('/tmp/written', b'text')
 os.fsync(write('synced', b'text'))
@@ -205,12 +221,13 @@ sync()
 os.mkdir('/var/tmp/folder')
 os.fsync(write('/var/tmp/folder/synced', b'text'))
 sync('/var/tmp/folder')";
-    let finds = "print(os.listdir('/dev/shm'), os.listdir('/tmp'), read('synced'), read('/var/tmp/folder/synced'))";
-    check(0, writes, finds, "[] [] text text");
+    let read_script =
+        "print(os.listdir('/dev/shm'), os.listdir('/tmp'), read('synced'), read('/var/tmp/folder/synced'))";
+    assert_after_power_loss(0, write_script, read_script, "[] [] text text");
 }
 
 /// A store that keeps one number: it writes it to a new file, and renames that over the old one.
-const STORE: &str = "
+const STORE_SCRIPT: &str = "
 number = 0
 while True:
     number += 1
@@ -224,36 +241,36 @@ while True:
     time.sleep(0.0003)";
 
 /// How often the store has lost a number that it had acknowledged, or keeps half a file, in some losses of power.
-fn losses(store: &str) -> usize {
-    let begin = "import os, time\ndef sync(): os.fsync(os.open('.', os.O_RDONLY))\n";
-    let mut lost = 0;
+fn count_data_losses(store: &str) -> usize {
+    let prelude = "import os, time\ndef sync(): os.fsync(os.open('.', os.O_RDONLY))\n";
+    let mut loss_count = 0;
     for case in 0..16_u64 {
-        let (_folder, mut engine, node) = with(&format!("{begin}{store}"));
-        engine.trouble_disk(node, Trouble { sync_takes: Duration::from_micros(700), ..Trouble::default() });
+        let (_dir, mut engine, node) = start_script(&format!("{prelude}{store}"));
+        engine.set_disk_fault(node, DiskFault { sync_takes: Duration::from_micros(700), ..DiskFault::default() });
         run_until(&mut engine, Duration::from_micros(5000 + 211 * case));
         engine.lose_power(node, (case * 64 % 1000) as u16).unwrap();
-        let read = |name| fs::read_to_string(engine.folder(node).join(name)).unwrap_or_default();
-        let (log, kept) = (read("log"), read("store"));
+        let read = |name| fs::read_to_string(engine.node_dir(node).join(name)).unwrap_or_default();
+        let (log, stored_text) = (read("log"), read("store"));
         let acknowledged: u64 = log.lines().last().and_then(|line| line.parse().ok()).unwrap_or_default();
-        let mut numbers = kept.split_whitespace().map(|number| number.parse().unwrap_or_default());
-        let whole = numbers.clone().count() == 1000 && numbers.clone().all(|number: u64| number >= acknowledged);
+        let mut numbers = stored_text.split_whitespace().map(|number| number.parse().unwrap_or_default());
+        let is_intact = numbers.clone().count() == 1000 && numbers.clone().all(|number: u64| number >= acknowledged);
         assert!(acknowledged > 0);
-        lost += usize::from(!whole || numbers.next().is_none());
+        loss_count += usize::from(!is_intact || numbers.next().is_none());
     }
-    lost
+    loss_count
 }
 
 #[test]
-fn a_store_that_syncs_loses_nothing_and_one_that_leaves_out_a_sync_does() {
-    let lost = losses(STORE);
-    assert_eq!(lost, 0);
-    for left_out in ["os.fsync(new)", "sync()"] {
-        assert!(losses(&STORE.replace(left_out, "pass")) > 0, "without {left_out}");
+fn a_store_loses_data_only_if_it_omits_a_sync() {
+    let loss_count = count_data_losses(STORE_SCRIPT);
+    assert_eq!(loss_count, 0);
+    for omitted_sync in ["os.fsync(new)", "sync()"] {
+        assert!(count_data_losses(&STORE_SCRIPT.replace(omitted_sync, "pass")) > 0, "without {omitted_sync}");
     }
 }
 
 /// A script that adds numbers to a table of `SQLite` in this mode, and tells each when it is there.
-const SQLITE: &str = "
+const SQLITE_SCRIPT: &str = "
 import os, sqlite3, time
 numbers = sqlite3.connect('numbers', isolation_level=None)
 numbers.execute('PRAGMA journal_mode = MODE')
@@ -270,63 +287,66 @@ else:
         time.sleep(0.0003)";
 
 #[test]
-fn sqlite_keeps_what_it_committed() {
+fn sqlite_commits_survive_power_loss() {
     for (mode, case) in
         ["DELETE", "TRUNCATE", "WAL"].into_iter().flat_map(|mode| (0..5_u64).map(move |case| (mode, case)))
     {
-        let script = SQLITE.replace("MODE", mode);
-        let (_folder, mut engine, node) = with(&script);
-        engine.trouble_disk(node, Trouble { sync_takes: Duration::from_micros(700), ..Trouble::default() });
+        let script = SQLITE_SCRIPT.replace("MODE", mode);
+        let (_dir, mut engine, node) = start_script(&script);
+        engine.set_disk_fault(node, DiskFault { sync_takes: Duration::from_micros(700), ..DiskFault::default() });
         run_until(&mut engine, Duration::from_micros(40_000 + 1537 * case));
         engine.lose_power(node, (case * 240) as u16).unwrap();
         engine.start(node, &Program::new("/usr/bin/python3").args(["-u", "-c", &script])).unwrap();
         run_until(&mut engine, Duration::from_secs(1));
-        let log = fs::read_to_string(engine.folder(node).join("log")).unwrap();
+        let log = fs::read_to_string(engine.node_dir(node).join("log")).unwrap();
         let mut lines = log.lines().rev();
-        let found = lines.next().and_then(|line| line.strip_prefix("ok ")?.parse::<u64>().ok());
+        let recovered_max = lines.next().and_then(|line| line.strip_prefix("ok ")?.parse::<u64>().ok());
         let acknowledged = lines.next().and_then(|line| line.parse().ok()).unwrap_or(u64::MAX);
-        assert!(found.is_some_and(|found| found >= acknowledged), "{mode}, case {case}: {log}");
+        assert!(recovered_max.is_some_and(|recovered_max| recovered_max >= acknowledged), "{mode}, case {case}: {log}");
     }
 }
 
 #[test]
-fn postgres_keeps_what_it_committed() {
-    let postgres = installed("postgres").canonicalize().unwrap();
-    let programs = postgres.parent().unwrap().display();
+fn postgres_commits_survive_power_loss() {
+    let postgres = find_program("postgres").canonicalize().unwrap();
+    let bin_dir = postgres.parent().unwrap().display();
     let script = format!(
-        "[ -d data ] || {programs}/initdb -D data -U user --no-locale > /dev/null
-        {programs}/postgres -D data -c listen_addresses='' -c unix_socket_directories=/tmp 2>> messages &
-        until {programs}/pg_isready -q -h /tmp; do sleep 0.1; done
-        ask() {{ {programs}/psql -q -h /tmp -U user -At postgres; }}
+        "[ -d data ] || {bin_dir}/initdb -D data -U user --no-locale > /dev/null
+        {bin_dir}/postgres -D data -c listen_addresses='' -c unix_socket_directories=/tmp 2>> messages &
+        until {bin_dir}/pg_isready -q -h /tmp; do sleep 0.1; done
+        ask() {{ {bin_dir}/psql -q -h /tmp -U user -At postgres; }}
         echo 'CREATE TABLE IF NOT EXISTS t (n int); CHECKPOINT' | ask 2> /dev/null
         found=$(echo 'SELECT coalesce(max(n), 0) FROM t' | ask)
         echo found $found
         for next in $(seq 1000); do echo \"INSERT INTO t VALUES ($found + $next) RETURNING n;\"; done | ask"
     );
-    let (_folder, mut engine, node) = single(1);
-    engine.trouble_disk(node, Trouble { sync_takes: Duration::from_micros(900), ..Trouble::default() });
+    let (_dir, mut engine, node) = single_node_engine(1);
+    engine.set_disk_fault(node, DiskFault { sync_takes: Duration::from_micros(900), ..DiskFault::default() });
     let mut acknowledged = 0;
     for (case, torn_permille) in (0..).zip([0, 400, 0, 900]) {
         engine.start(node, &Program::new("/bin/sh").args(["-c", &script])).unwrap();
         let log = loop {
             let next = engine.now() + Duration::from_micros(1700 + case * 100);
             run_until(&mut engine, next);
-            let log = fs::read_to_string(engine.folder(node).join("log")).unwrap();
+            let log = fs::read_to_string(engine.node_dir(node).join("log")).unwrap();
             assert!(engine.now() < Duration::from_mins(1), "{log}");
-            let new = log.split("found ").nth(case as usize + 1).unwrap_or_default();
-            if new.lines().count() > 30 {
+            let new_output = log.split("found ").nth(case as usize + 1).unwrap_or_default();
+            if new_output.lines().count() > 30 {
                 break log;
             }
         };
-        let found = log.lines().filter_map(|line| line.strip_prefix("found ")?.parse().ok()).next_back();
-        assert!(found.is_some_and(|found: u64| found >= acknowledged), "{acknowledged} had been told: {log}");
+        let recovered_max = log.lines().filter_map(|line| line.strip_prefix("found ")?.parse().ok()).next_back();
+        assert!(
+            recovered_max.is_some_and(|recovered_max: u64| recovered_max >= acknowledged),
+            "{acknowledged} had been told: {log}"
+        );
         acknowledged = log.lines().last().and_then(|line| line.parse().ok()).expect("it adds more");
         engine.lose_power(node, torn_permille).unwrap();
     }
 }
 
 /// Changes names at random, syncs all, says what there is, and changes more.
-const SHUFFLES: &str = "
+const RANDOM_CHANGES_PRELUDE: &str = "
 import random
 draw = random.Random(SEED)
 def found():
@@ -348,18 +368,18 @@ def change(number):
 ";
 
 #[test]
-fn random_names_are_those_of_the_last_sync() {
+fn random_directory_changes_revert_to_the_last_sync() {
     for seed in 0..12 {
-        let begin = SHUFFLES.replace("SEED", &seed.to_string());
-        let writes = format!(
-            "{begin}
+        let prelude = RANDOM_CHANGES_PRELUDE.replace("SEED", &seed.to_string());
+        let write_script = format!(
+            "{prelude}
 for number in range(60): change(number)
 synced = write('synced', listed().encode())
 os.sync()
 for number in range(60, 60 + 10 * draw.randrange(9)): change(number)"
         );
-        let finds = format!("{begin}print(read('synced') == listed(), listed(), 'WANTED', read('synced'))");
-        let found = after(0, &writes, &finds);
-        assert!(found.starts_with("True"), "seed {seed}: {found}");
+        let read_script = format!("{prelude}print(read('synced') == listed(), listed(), 'WANTED', read('synced'))");
+        let output = run_power_loss(0, &write_script, &read_script);
+        assert!(output.starts_with("True"), "seed {seed}: {output}");
     }
 }

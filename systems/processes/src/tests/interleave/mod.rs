@@ -2,29 +2,29 @@
 
 use std::path::Path;
 
-use super::linux::ready_to_run;
-use super::single;
+use super::linux::build_command_line;
+use super::single_node_engine;
 use crate::{Engine, Event, Program};
 
 /// The most draws that a race may need.
-const DRAWS: u64 = 20;
+const MAX_SEEDS: u64 = 20;
 
 /// What the program prints when its threads run in the order of this draw.
-fn printed(program: &Program, draw: Option<u64>) -> String {
-    printed_after(|_| (), program, draw)
+fn run_interleaved(program: &Program, seed: Option<u64>) -> String {
+    run_interleaved_with_setup(|_| (), program, seed)
 }
 
-fn printed_after(prepare: impl FnOnce(&Engine), program: &Program, draw: Option<u64>) -> String {
-    let (_folder, mut engine, node) = single(1);
-    prepare(&engine);
-    engine.interleave(node, draw).unwrap();
+fn run_interleaved_with_setup(setup: impl FnOnce(&Engine), program: &Program, seed: Option<u64>) -> String {
+    let (_dir, mut engine, node) = single_node_engine(1);
+    setup(&engine);
+    engine.interleave(node, seed).unwrap();
     engine.start(node, program).unwrap();
-    let mut printed = Vec::new();
+    let mut output = Vec::new();
     loop {
         for event in engine.run().unwrap() {
             match event {
-                Event::Printed { bytes, .. } => printed.extend(bytes),
-                Event::Exited { .. } => return String::from_utf8(printed).unwrap(),
+                Event::Printed { bytes, .. } => output.extend(bytes),
+                Event::Exited { .. } => return String::from_utf8(output).unwrap(),
                 _ => {}
             }
         }
@@ -34,66 +34,71 @@ fn printed_after(prepare: impl FnOnce(&Engine), program: &Program, draw: Option<
 }
 
 /// The program of this source prints "right" in the usual order. In others it does not always if it has a race, and does if it is mended.
-fn check(source: &str) {
-    let folder = tempfile::tempdir().unwrap();
+fn assert_race_is_found(source: &str) {
+    let dir = tempfile::tempdir().unwrap();
     let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/tests/interleave").join(source);
-    let program = ready_to_run(&source, folder.path());
-    let program = |mended: &str| Program::new(&program[0]).args([mended]).talks();
-    assert_eq!(printed(&program("race"), None).trim(), "right", "the default order must not trigger the race");
-    let wrong = (0..DRAWS).find(|&draw| printed(&program("race"), Some(draw)).trim() != "right");
-    let draw = wrong.unwrap_or_else(|| panic!("none of {DRAWS} interleavings triggered the race"));
+    let program = build_command_line(&source, dir.path());
+    let program = |variant: &str| Program::new(&program[0]).args([variant]).piped_stdio();
+    assert_eq!(run_interleaved(&program("race"), None).trim(), "right", "the default order must not trigger the race");
+    let failing_seed = (0..MAX_SEEDS).find(|&seed| run_interleaved(&program("race"), Some(seed)).trim() != "right");
+    let seed = failing_seed.unwrap_or_else(|| panic!("none of {MAX_SEEDS} interleavings triggered the race"));
     assert_eq!(
-        printed(&program("race"), Some(draw)),
-        printed(&program("race"), Some(draw)),
-        "interleaving {draw} is deterministic"
+        run_interleaved(&program("race"), Some(seed)),
+        run_interleaved(&program("race"), Some(seed)),
+        "interleaving {seed} is deterministic"
     );
-    for draw in 0..DRAWS {
-        assert_eq!(printed(&program("mended"), Some(draw)).trim(), "right", "interleaving {draw}");
+    for seed in 0..MAX_SEEDS {
+        assert_eq!(run_interleaved(&program("mended"), Some(seed)).trim(), "right", "interleaving {seed}");
     }
 }
 
 #[test]
-fn an_update_is_lost_between_a_read_and_a_write() {
-    check("lost_update.c");
+fn finds_a_lost_update() {
+    assert_race_is_found("lost_update.c");
 }
 
 #[test]
-fn a_wake_up_is_lost_before_the_wait() {
-    check("lost_wake_up.c");
+fn finds_a_lost_wakeup() {
+    assert_race_is_found("lost_wake_up.c");
 }
 
 #[test]
-fn a_double_checked_lock_shows_what_is_half_made() {
-    check("double_checked_lock.c");
+fn finds_broken_double_checked_locking() {
+    assert_race_is_found("double_checked_lock.c");
 }
 
 #[test]
-fn no_child_dies_of_a_breakpoint_of_its_parent() {
-    is_always_right("children.c");
+fn a_parents_breakpoints_do_not_kill_its_children() {
+    assert_correct_in_every_interleaving("children.c");
 }
 
 #[test]
-fn no_breakpoint_changes_what_a_program_computes() {
-    is_always_right("misleading.c");
+fn breakpoints_do_not_change_program_results() {
+    assert_correct_in_every_interleaving("misleading.c");
 }
 
 #[test]
-fn the_watchdog_does_not_change_where_threads_are_held_up() {
-    let folder = tempfile::tempdir().unwrap();
+fn the_watchdog_does_not_change_the_interleaving() {
+    let dir = tempfile::tempdir().unwrap();
     let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/tests/interleave/slow_calls.c");
-    let program = ready_to_run(&source, folder.path());
-    let program = Program::new(&program[0]).talks();
-    for draw in 0..4 {
-        let disturbed = printed_after(|engine| engine.watchdog.disturb(), &program, Some(draw));
-        assert_eq!(disturbed, printed(&program, Some(draw)), "interleaving {draw}");
+    let program = build_command_line(&source, dir.path());
+    let program = Program::new(&program[0]).piped_stdio();
+    for seed in 0..4 {
+        let interrupted_output =
+            run_interleaved_with_setup(|engine| engine.watchdog.inject_interrupts(), &program, Some(seed));
+        assert_eq!(interrupted_output, run_interleaved(&program, Some(seed)), "interleaving {seed}");
     }
 }
 
-fn is_always_right(source: &str) {
-    let folder = tempfile::tempdir().unwrap();
+fn assert_correct_in_every_interleaving(source: &str) {
+    let dir = tempfile::tempdir().unwrap();
     let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/tests/interleave").join(source);
-    let program = ready_to_run(&source, folder.path());
-    for draw in 0..DRAWS {
-        assert_eq!(printed(&Program::new(&program[0]).talks(), Some(draw)).trim(), "right", "interleaving {draw}");
+    let program = build_command_line(&source, dir.path());
+    for seed in 0..MAX_SEEDS {
+        assert_eq!(
+            run_interleaved(&Program::new(&program[0]).piped_stdio(), Some(seed)).trim(),
+            "right",
+            "interleaving {seed}"
+        );
     }
 }

@@ -1,9 +1,9 @@
 //! Storage faults apply to private files wherever they are.
 
 use super::Fixture;
-use crate::{Bounds, Engine, Error, Machine, Trouble};
+use crate::{Bounds, DiskFault, Engine, Error, Machine};
 
-const LIST: &str = "print({name: read(f'{host}/{name}') for name in sorted(os.listdir(host))})";
+const LIST_SCRIPT: &str = "print({name: read(f'{host}/{name}') for name in sorted(os.listdir(host))})";
 
 #[test]
 fn a_power_loss_undoes_unsynced_changes_to_host_files() {
@@ -22,16 +22,16 @@ write('appended', 'new', 'a'); write('truncated', ''); write('created', 'new')
 os.remove('deleted'); os.rename('renamed', 'moved')";
     assert_eq!(fixture.run(0, script), "");
     assert_eq!(
-        fixture.run(0, LIST),
+        fixture.run(0, LIST_SCRIPT),
         "{'appended': 'oldnew', 'created': 'new', 'created-durably': 'new', 'moved': 'old', 'synced': 'oldnew', 'truncated': ''}\n"
     );
     fixture.engine.lose_power(fixture.nodes[0], 0).unwrap();
     assert_eq!(
-        fixture.run(0, LIST),
+        fixture.run(0, LIST_SCRIPT),
         "{'appended': 'old', 'created-durably': 'new', 'deleted': 'old', 'renamed': 'old', 'synced': 'oldnew', 'truncated': 'old'}\n"
     );
     fixture.engine.replace_disk(fixture.nodes[0]).unwrap();
-    assert_eq!(fixture.run(0, LIST), fixture.run(1, LIST));
+    assert_eq!(fixture.run(0, LIST_SCRIPT), fixture.run(1, LIST_SCRIPT));
 }
 
 #[test]
@@ -43,7 +43,7 @@ fn a_data_directory_outside_the_nodes_directory_is_on_its_disk() {
     assert_eq!(fixture.run(0, "write('/netsplit-test-data/f', 'unsynced', 'a')"), "");
     assert_eq!(fixture.engine.lose_power(node, 0).unwrap(), 8);
     assert!(fixture.engine.flip_bit(node, 0, 0).unwrap());
-    fixture.engine.trouble_disk(node, Trouble { full: true, ..Trouble::default() });
+    fixture.engine.set_disk_fault(node, DiskFault { full: true, ..DiskFault::default() });
     let script = "print(read('/netsplit-test-data/f')); attempt(write, '/netsplit-test-data/g', 'text')";
     assert_eq!(fixture.run(0, script), "c\nENOSPC\n");
 }

@@ -6,31 +6,34 @@ use std::path::Path;
 use std::process::Command;
 
 use super::{Fixture, snapshot};
-use crate::tests::live;
+use crate::tests::run_to_exit;
 use crate::{Engine, PROJECT_DIRECTORY, Program};
 
 #[test]
 fn random_operations_behave_as_on_linux_and_leave_the_host_unchanged() {
     let fixture = Fixture::new();
     let script = concat!(env!("CARGO_MANIFEST_DIR"), "/src/tests/isolation/random_operations.py");
-    let on_linux = |directory: &Path, seed: &str| {
+    let run_natively = |directory: &Path, seed: &str| {
         let mut command = Command::new(&fixture.python);
         let output = Engine::between_runs(|| command.args(["-IS", script]).arg(directory).arg(seed).output()).unwrap();
         assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
         String::from_utf8(output.stdout).unwrap()
     };
     let host = fixture.host.path();
-    on_linux(host, "populate");
+    run_natively(host, "populate");
     let before = snapshot(host);
     for seed in ["1", "2", "3"] {
         let oracle = tempfile::tempdir().unwrap();
-        on_linux(oracle.path(), "populate");
-        let expected = on_linux(oracle.path(), seed);
-        let life = live(1, &Program::new(&fixture.python).args(["-IS", script]).args([host]).args([seed]).talks());
+        run_natively(oracle.path(), "populate");
+        let expected = run_natively(oracle.path(), seed);
+        let outcome = run_to_exit(
+            1,
+            &Program::new(&fixture.python).args(["-IS", script]).args([host]).args([seed]).piped_stdio(),
+        );
         let difference =
-            expected.lines().zip(life.printed.lines()).enumerate().find(|(_, (linux, ours))| linux != ours);
-        assert_eq!((difference, &*life.log), (None, ""), "seed {seed}");
-        assert_eq!(life.printed.len(), expected.len(), "seed {seed}");
+            expected.lines().zip(outcome.stdout.lines()).enumerate().find(|(_, (linux, engine))| linux != engine);
+        assert_eq!((difference, &*outcome.log), (None, ""), "seed {seed}");
+        assert_eq!(outcome.stdout.len(), expected.len(), "seed {seed}");
         assert!(snapshot(host) == before, "seed {seed} modified the host");
     }
 }
@@ -45,8 +48,8 @@ fn nodes_do_not_see_each_others_files() {
     assert_eq!([fixture.run(0, &script), fixture.run(1, &script)], ["n1 n1 n1\n", "n2 n2 n2\n"]);
     assert!(directories.iter().all(|path| !Path::new(path).exists()));
 
-    let other = fixture.engine.folder(fixture.nodes[1]).to_owned();
-    let script = format!("attempt(os.listdir, '{}'); attempt(os.listdir, '../n2')", other.display());
+    let other_node_dir = fixture.engine.node_dir(fixture.nodes[1]).to_owned();
+    let script = format!("attempt(os.listdir, '{}'); attempt(os.listdir, '../n2')", other_node_dir.display());
     assert_eq!(fixture.run(0, &script), "ENOENT\nENOENT\n");
 }
 
@@ -82,7 +85,7 @@ time.sleep(100)";
 
 /// The script only opens these files, or requests changes that would have no effect.
 #[test]
-fn kernel_settings_and_devices_are_out_of_reach() {
+fn kernel_settings_and_devices_are_inaccessible() {
     let mut fixture = Fixture::new();
     let script = "
 attempt(os.open, '/proc/sys/kernel/printk', os.O_WRONLY)
@@ -113,7 +116,7 @@ fn landlock_refuses_a_write_that_the_engine_lets_through() {
 }
 
 #[test]
-fn a_shared_directory_is_the_hosts() {
+fn writes_to_a_shared_directory_reach_the_host() {
     let mut fixture = Fixture::new();
     fixture.create_on_host("shared/file", "host");
     let script =
@@ -145,7 +148,7 @@ print(ctypes.CDLL(None).getauxval(31))
 ",
         fixture.python.display()
     );
-    let lives = ["a/app", "a/much/longer/path/to/the/application"].map(|location| {
+    let outcomes = ["a/app", "a/much/longer/path/to/the/application"].map(|location| {
         fixture.create_on_host(&format!("{location}/main"), &script);
         fixture.create_on_host(&format!("{location}/count"), "#!/bin/sh\necho $0 $#");
         let project = fixture.host_path(location);
@@ -155,12 +158,19 @@ print(ctypes.CDLL(None).getauxval(31))
         for name in ["main", "count"] {
             fs::set_permissions(project.join(name), fs::Permissions::from_mode(0o755)).unwrap();
         }
-        let life = live(1, &Program::new(format!("{PROJECT_DIRECTORY}/main")).project(&project).talks());
+        let outcome =
+            run_to_exit(1, &Program::new(format!("{PROJECT_DIRECTORY}/main")).project(&project).piped_stdio());
         assert!(!project.join("new").exists());
-        life
+        outcome
     });
-    assert_eq!(lives[0], lives[1]);
-    let here = PROJECT_DIRECTORY;
-    let expected = format!("{here}/main {here} ['count', 'main', 'new', 'shell'] found found\n{here}/shell\n");
-    assert!(lives[0].printed.starts_with(&expected) && lives[0].printed.contains("./count 1000"), "{:?}", lives[0]);
+    assert_eq!(outcomes[0], outcomes[1]);
+    let project_dir = PROJECT_DIRECTORY;
+    let expected = format!(
+        "{project_dir}/main {project_dir} ['count', 'main', 'new', 'shell'] found found\n{project_dir}/shell\n"
+    );
+    assert!(
+        outcomes[0].stdout.starts_with(&expected) && outcomes[0].stdout.contains("./count 1000"),
+        "{:?}",
+        outcomes[0]
+    );
 }

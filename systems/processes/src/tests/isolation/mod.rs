@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use tempfile::TempDir;
 
-use super::{installed, single};
+use super::{find_program, single_node_engine};
 use crate::{Engine, Machine, NodeId, Program};
 
 /// Two nodes, and a directory of the host that their scripts know as `host`.
@@ -26,8 +26,8 @@ struct Fixture {
 
 impl Fixture {
     fn new() -> Fixture {
-        let python = installed("python3");
-        let (cluster, mut engine, first) = single(1);
+        let python = find_program("python3");
+        let (cluster, mut engine, first) = single_node_engine(1);
         let second = engine.add_node(Machine { name: "n2".into(), address: [10, 0, 0, 2].into() }).unwrap();
         Fixture { engine, nodes: [first, second], python, host: tempfile::tempdir().unwrap(), _cluster: cluster }
     }

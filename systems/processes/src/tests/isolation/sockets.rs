@@ -9,7 +9,7 @@ use nix::sys::stat::Mode;
 use super::Fixture;
 
 #[test]
-fn the_hosts_sockets_and_pipes_do_not_exist() {
+fn host_sockets_and_pipes_are_hidden() {
     let mut fixture = Fixture::new();
     let abstract_name = SocketAddr::from_abstract_name(fixture.host.path().as_os_str().as_encoded_bytes()).unwrap();
     let listeners = [UnixListener::bind(fixture.host_path("stream")), UnixListener::bind_addr(&abstract_name)];
@@ -51,7 +51,7 @@ time.sleep(100)";
 }
 
 #[test]
-fn the_lock_file_of_a_server_on_the_host_does_not_exist() {
+fn host_lock_files_are_hidden() {
     let mut fixture = Fixture::new();
     let lock = tempfile::Builder::new().suffix(".lock").tempfile_in("/tmp").unwrap();
     assert_eq!(fixture.run(0, &format!("attempt(write, '{}', '1', 'x')", lock.path().display())), "None\n");
@@ -59,7 +59,7 @@ fn the_lock_file_of_a_server_on_the_host_does_not_exist() {
 }
 
 #[test]
-fn an_automatic_address_is_deterministic_and_can_be_answered() {
+fn an_autobind_address_is_deterministic_and_reachable() {
     let mut fixture = Fixture::new();
     let script = "
 server, client = (socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) for _ in range(2))
@@ -72,7 +72,7 @@ print(request, sender, sender == client.getsockname(), client.recvfrom(9))";
 }
 
 #[test]
-fn the_hosts_processes_and_shared_memory_do_not_exist() {
+fn host_processes_and_shared_memory_are_hidden() {
     let mut fixture = Fixture::new();
     let memory = tempfile::NamedTempFile::new_in("/dev/shm").unwrap();
     // Signal 0 only tests whether the process exists. The node's own process may have the same number by chance.

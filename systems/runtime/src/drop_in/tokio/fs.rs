@@ -9,25 +9,25 @@ use std::task::{Context, Poll};
 
 use ::tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
-use crate::drop_in::present;
+use crate::drop_in::current_context;
 use crate::node::disk::{Disk, DiskError};
 
-fn broken(error: DiskError) -> io::Error {
+fn to_io_error(error: DiskError) -> io::Error {
     let kind = if error == DiskError::Full { io::ErrorKind::StorageFull } else { io::ErrorKind::Other };
     io::Error::new(kind, error)
 }
 
-fn disk() -> io::Result<Disk> {
-    present()?.disk.ok_or_else(|| io::Error::new(io::ErrorKind::Unsupported, "a client has no disk"))
+fn current_disk() -> io::Result<Disk> {
+    current_context()?.disk.ok_or_else(|| io::Error::new(io::ErrorKind::Unsupported, "a client has no disk"))
 }
 
-fn name(path: impl AsRef<Path>) -> String {
+fn file_name(path: impl AsRef<Path>) -> String {
     path.as_ref().to_string_lossy().into_owned()
 }
 
 /// The content of a file.
 pub async fn read(path: impl AsRef<Path>) -> io::Result<Vec<u8>> {
-    let bytes = disk()?.read(&name(path)).map_err(broken)?;
+    let bytes = current_disk()?.read(&file_name(path)).map_err(to_io_error)?;
     if bytes.is_empty() { Err(io::ErrorKind::NotFound.into()) } else { Ok(bytes) }
 }
 
@@ -66,12 +66,12 @@ impl File {
     }
 
     fn append(&self, bytes: &[u8]) -> io::Result<()> {
-        self.disk.append(&self.name, bytes).map_err(broken)
+        self.disk.append(&self.name, bytes).map_err(to_io_error)
     }
 
     /// Makes what was written durable.
     pub async fn sync_all(&self) -> io::Result<()> {
-        self.disk.sync(&self.name).await.map_err(broken)
+        self.disk.sync(&self.name).await.map_err(to_io_error)
     }
 
     /// The same.
@@ -82,17 +82,17 @@ impl File {
     /// Cuts the file back.
     pub async fn set_len(&self, size_bytes: u64) -> io::Result<()> {
         let size = usize::try_from(size_bytes).map_err(io::Error::other)?;
-        self.disk.truncate(&self.name, size).map_err(broken)
+        self.disk.truncate(&self.name, size).map_err(to_io_error)
     }
 }
 
 impl AsyncRead for File {
     fn poll_read(mut self: Pin<&mut Self>, _cx: &mut Context<'_>, buffer: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
-        let bytes = self.disk.read(&self.name).map_err(broken)?;
-        let left = bytes.get(self.read_bytes..).unwrap_or_default();
-        let taken = left.len().min(buffer.remaining());
-        buffer.put_slice(&left[..taken]);
-        self.read_bytes += taken;
+        let bytes = self.disk.read(&self.name).map_err(to_io_error)?;
+        let unread = bytes.get(self.read_bytes..).unwrap_or_default();
+        let copy_len = unread.len().min(buffer.remaining());
+        buffer.put_slice(&unread[..copy_len]);
+        self.read_bytes += copy_len;
         Poll::Ready(Ok(()))
     }
 }
@@ -158,17 +158,17 @@ impl OpenOptions {
 
     /// Opens it. What would write into the middle of a file is refused.
     pub async fn open(&self, path: impl AsRef<Path>) -> io::Result<File> {
-        let file = File { disk: disk()?, name: name(path), read_bytes: 0 };
+        let file = File { disk: current_disk()?, name: file_name(path), read_bytes: 0 };
         if self.truncate {
             file.set_len(0).await?;
         }
-        let is_empty = file.disk.read(&file.name).map_err(broken)?.is_empty();
+        let is_empty = file.disk.read(&file.name).map_err(to_io_error)?.is_empty();
         if is_empty && !self.create {
             return Err(io::ErrorKind::NotFound.into());
         }
         if self.write && !self.append && !is_empty {
-            let why = format!("{}: a simulated disk replaces files or appends to them", file.name);
-            return Err(io::Error::new(io::ErrorKind::Unsupported, why));
+            let message = format!("{}: a simulated disk replaces files or appends to them", file.name);
+            return Err(io::Error::new(io::ErrorKind::Unsupported, message));
         }
         Ok(file)
     }

@@ -35,7 +35,7 @@ pub mod task {
         /// Starts a task of the same process.
         #[track_caller]
         pub fn spawn(&mut self, task: impl Future<Output = T> + 'static) -> AbortHandle {
-            self.0.spawn_local(crate::drop_in::of_process(task))
+            self.0.spawn_local(crate::drop_in::bind_to_current_node(task))
         }
 
         /// What all tasks return, in the order in which they end.

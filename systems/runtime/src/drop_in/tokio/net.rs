@@ -11,11 +11,11 @@ use std::time::Duration;
 use ::tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 pub use ::tokio::net::*;
 
-use crate::drop_in::present;
+use crate::drop_in::current_context;
 use crate::net::{Listener, Stream};
 
 /// How long Linux tries to open a connection.
-const PATIENCE: Duration = Duration::from_secs(127);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(127);
 
 /// Where a socket listens, or what it connects to: `"n2:80"`, `("n2", 80)` or a `SocketAddr`.
 pub trait ToSocketAddrs {
@@ -40,7 +40,7 @@ impl<H: Display> ToSocketAddrs for (H, u16) {
     }
 }
 
-fn host_and_port(address: &impl ToSocketAddrs) -> io::Result<(String, u16)> {
+fn parse_host_and_port(address: &impl ToSocketAddrs) -> io::Result<(String, u16)> {
     let text = address.text();
     let parts = text.rsplit_once(':').and_then(|(host, port)| Some((host.to_owned(), port.parse().ok()?)));
     parts.ok_or_else(|| io::Error::new(io::ErrorKind::InvalidInput, format!("`{text}` is no HOST:PORT")))
@@ -69,7 +69,7 @@ impl fmt::Debug for TcpListener {
 impl TcpListener {
     /// Listens on the port of the address.
     pub async fn bind(address: impl ToSocketAddrs) -> io::Result<TcpListener> {
-        let (net, (_, port)) = (present()?.net, host_and_port(&address)?);
+        let (net, (_, port)) = (current_context()?.net, parse_host_and_port(&address)?);
         let ip = turmoil::lookup(&**net.host());
         Ok(TcpListener { listener: net.listen(port).await?, address: (ip, port).into() })
     }
@@ -99,13 +99,13 @@ pub struct TcpStream {
 impl TcpStream {
     /// Opens a connection to a port of another node.
     pub async fn connect(address: impl ToSocketAddrs) -> io::Result<TcpStream> {
-        let (net, (host, port)) = (present()?.net, host_and_port(&address)?);
+        let (net, (host, port)) = (current_context()?.net, parse_host_and_port(&address)?);
         let host: Arc<str> = match host.parse::<IpAddr>() {
             Ok(ip) => turmoil::reverse_lookup(ip).unwrap_or(host).into(),
             Err(_) => host.into(),
         };
-        let refused = |error| io::Error::new(io::ErrorKind::ConnectionRefused, error);
-        let stream = net.connect(&host, port, PATIENCE).await.map_err(refused)?;
+        let to_refused_error = |error| io::Error::new(io::ErrorKind::ConnectionRefused, error);
+        let stream = net.connect(&host, port, CONNECT_TIMEOUT).await.map_err(to_refused_error)?;
         let local = SocketAddr::new(turmoil::lookup(&**net.host()), stream.port());
         Ok(TcpStream { stream, local, peer: (turmoil::lookup(&*host), port).into() })
     }

@@ -18,10 +18,12 @@ use serde::{Deserialize, Serialize};
 use serde_json::value::{RawValue, to_raw_value};
 use tokio::sync::mpsc;
 
+#[doc(hidden)]
+pub use crate::compat::in_net_peers::*;
 use crate::net::call::CallError;
 use crate::net::{Net, Stream};
 use crate::node::{Node, NodeError, PEER_PORT, spawn};
-use connection::{Connection, outbox};
+use connection::{Connection, split_stream};
 
 /// What can be sent to a peer, or back.
 pub trait Message: Serialize + DeserializeOwned + Send + 'static {}
@@ -31,7 +33,7 @@ impl<T: Serialize + DeserializeOwned + Send + 'static> Message for T {}
 /// A request or a reply as JSON. Links know no more of it, and so are compiled once for all protocols.
 type Body = Box<RawValue>;
 
-fn body(message: &impl Message) -> Body {
+fn to_body(message: &impl Message) -> Body {
     to_raw_value(message).expect("the message serializes to JSON")
 }
 
@@ -57,7 +59,7 @@ pub struct Peers<Q, R> {
 
 #[derive(Clone, Debug)]
 struct Links {
-    me: Arc<str>,
+    node_id: Arc<str>,
     cookie: Arc<str>,
     net: Net,
     by_peer: Arc<Mutex<BTreeMap<Arc<str>, Link>>>,
@@ -74,92 +76,98 @@ impl<Q, R> Clone for Peers<Q, R> {
 
 impl<Q: Message, R: Message> Peers<Q, R> {
     /// The links of `node`; a connection is opened when it is first needed.
-    pub fn of(node: &Node) -> Peers<Q, R> {
-        let links =
-            Links { me: node.id.clone(), cookie: node.cookie.clone(), net: node.net.clone(), by_peer: Arc::default() };
+    pub fn new(node: &Node) -> Peers<Q, R> {
+        let links = Links {
+            node_id: node.id.clone(),
+            cookie: node.cookie.clone(),
+            net: node.net.clone(),
+            by_peer: Arc::default(),
+        };
         Peers { links, protocol: PhantomData }
     }
 
     /// Asks `peer` and awaits its reply until the deadline.
     ///
     /// `NotSent` means that the peer can't have seen the request; `Lost`, that it may have, or may yet.
-    pub async fn ask(&self, peer: &Arc<str>, request: Q, deadline: Duration) -> Result<R, CallError> {
-        let request = body(&request);
-        let reply = self.links.ask(peer, request, deadline).await?;
+    pub async fn request(&self, peer: &Arc<str>, request: Q, timeout: Duration) -> Result<R, CallError> {
+        let request = to_body(&request);
+        let reply = self.links.request(peer, request, timeout).await?;
         serde_json::from_str(reply.get())
             .map_err(|error| CallError::Lost(format!("the reply of {peer} is none: {error}")))
     }
 
     /// Sends `peer` a message that has no reply; it is lost if no link can be opened within the deadline.
-    pub async fn tell(&self, peer: &Arc<str>, message: Q, deadline: Duration) {
-        let message = body(&message);
-        self.links.tell(peer, message, deadline).await;
+    pub async fn send_one_way(&self, peer: &Arc<str>, message: Q, timeout: Duration) {
+        let message = to_body(&message);
+        self.links.send_one_way(peer, message, timeout).await;
     }
 }
 
 impl Links {
-    async fn ask(&self, peer: &Arc<str>, request: Body, deadline: Duration) -> Result<Body, CallError> {
+    async fn request(&self, peer: &Arc<str>, request: Body, timeout: Duration) -> Result<Body, CallError> {
         let started = tokio::time::Instant::now();
-        let opened = tokio::time::timeout(deadline, self.connection(peer, deadline)).await;
-        let connection = opened.map_err(|_| CallError::NotSent(format!("no link to {peer} within {deadline:?}")))??;
-        let left = deadline.saturating_sub(started.elapsed());
-        let answered = tokio::time::timeout(left, connection.ask(request)).await;
-        match answered {
+        let connect_result = tokio::time::timeout(timeout, self.get_or_connect(peer, timeout)).await;
+        let connection =
+            connect_result.map_err(|_| CallError::NotSent(format!("no link to {peer} within {timeout:?}")))??;
+        let remaining = timeout.saturating_sub(started.elapsed());
+        let reply_result = tokio::time::timeout(remaining, connection.request(request)).await;
+        match reply_result {
             Ok(Some(reply)) => Ok(reply),
             Ok(None) => Err(CallError::Lost(format!("the link to {peer} broke"))),
             Err(_) => {
                 // A connection that lost a segment is silent for ever: the next request opens a new one.
-                self.replace(peer, &connection).await;
-                Err(CallError::Lost(format!("{peer} did not reply within {deadline:?}")))
+                self.discard_connection(peer, &connection).await;
+                Err(CallError::Lost(format!("{peer} did not reply within {timeout:?}")))
             }
         }
     }
 
-    async fn tell(&self, peer: &Arc<str>, message: Body, deadline: Duration) {
-        if let Ok(Ok(connection)) = tokio::time::timeout(deadline, self.connection(peer, deadline)).await {
-            connection.tell(message);
+    async fn send_one_way(&self, peer: &Arc<str>, message: Body, timeout: Duration) {
+        if let Ok(Ok(connection)) = tokio::time::timeout(timeout, self.get_or_connect(peer, timeout)).await {
+            connection.send_one_way(message);
         }
     }
 
-    async fn connection(&self, peer: &Arc<str>, deadline: Duration) -> Result<Connection, CallError> {
+    async fn get_or_connect(&self, peer: &Arc<str>, timeout: Duration) -> Result<Connection, CallError> {
         let link = self.by_peer.lock().expect("the mutex is not poisoned").entry(peer.clone()).or_default().clone();
         let mut link = link.lock().await;
         if let Some(connection) = link.as_ref().filter(|connection| connection.is_open()) {
             return Ok(connection.clone());
         }
-        let stream = self.net.connect(peer, PEER_PORT, deadline).await?;
-        let connection = Connection::open(stream, Frame::Hello { from: self.me.clone(), cookie: self.cookie.clone() });
+        let stream = self.net.connect(peer, PEER_PORT, timeout).await?;
+        let connection =
+            Connection::open(stream, Frame::Hello { from: self.node_id.clone(), cookie: self.cookie.clone() });
         *link = Some(connection.clone());
         Ok(connection)
     }
 
-    async fn replace(&self, peer: &Arc<str>, dead: &Connection) {
+    async fn discard_connection(&self, peer: &Arc<str>, failed_connection: &Connection) {
         let link = self.by_peer.lock().expect("the mutex is not poisoned").get(peer).cloned();
         if let Some(link) = link {
             let mut link = link.lock().await;
-            if link.as_ref().is_some_and(|present| present.is(dead)) {
+            if link.as_ref().is_some_and(|current| current.ptr_eq(failed_connection)) {
                 *link = None;
             }
         }
     }
 }
 
-/// Has `ask` ask each of these nodes at once. The answers come out as they come in, and then nothing; who has enough of them
-/// may leave, and all are asked all the same.
-pub fn ask_each<R: 'static, F: Future<Output = Option<R>> + 'static>(
+/// Has `request` ask each of these nodes at once. The answers come out as they come in, and then nothing; who has
+/// enough of them may leave, and all are asked all the same.
+pub fn request_all<R: 'static, F: Future<Output = Option<R>> + 'static>(
     nodes: &[Arc<str>],
-    ask: impl Fn(Arc<str>) -> F,
+    request: impl Fn(Arc<str>) -> F,
 ) -> mpsc::UnboundedReceiver<R> {
-    let (sender, answers) = mpsc::unbounded_channel();
+    let (sender, responses) = mpsc::unbounded_channel();
     for node in nodes {
-        let (answer, sender) = (ask(node.clone()), sender.clone());
+        let (response, sender) = (request(node.clone()), sender.clone());
         spawn(async move {
-            if let Some(answer) = answer.await {
-                let _enough = sender.send(answer);
+            if let Some(response) = response.await {
+                let _send_result = sender.send(response);
             }
         });
     }
-    answers
+    responses
 }
 
 /// Serves the peers of `node` until the host is stopped: `handler` gets each request with the name of who asks. Handlers
@@ -174,39 +182,39 @@ where
     let listener = node.net.listen(PEER_PORT).await?;
     loop {
         let (stream, handler) = (listener.accept().await?, handler.clone());
-        let answer = move |from, request: Body| {
+        let raw_handler = move |from, request: Body| {
             let (request, handler) = (serde_json::from_str(request.get()).ok()?, handler.clone());
-            Some(async move { body(&handler(from, request).await) }.boxed_local())
+            Some(async move { to_body(&handler(from, request).await) }.boxed_local())
         };
-        spawn(converse(stream, node.cookie.clone(), Box::new(answer)));
+        spawn(serve_connection(stream, node.cookie.clone(), Box::new(raw_handler)));
     }
 }
 
 /// What makes the reply to a peer's request; `None` for what is no request, which is thrown away as if it were damaged.
-type Answer = Box<dyn Fn(Arc<str>, Body) -> Option<LocalBoxFuture<'static, Body>>>;
+type RawHandler = Box<dyn Fn(Arc<str>, Body) -> Option<LocalBoxFuture<'static, Body>>>;
 
-async fn converse(stream: Stream, cookie: Arc<str>, answer: Answer) {
-    let (mut reader, replies) = outbox(stream);
+async fn serve_connection(stream: Stream, cookie: Arc<str>, handler: RawHandler) {
+    let (mut reader, replies) = split_stream(stream);
     let from = match reader.next().await {
-        Some(Frame::Hello { from, cookie: theirs }) if theirs == cookie => from,
+        Some(Frame::Hello { from, cookie: peer_cookie }) if peer_cookie == cookie => from,
         Some(Frame::Hello { from, .. }) => return tracing::warn!("rejects {from} because its cookie does not match"),
         _ => return,
     };
     while let Some(frame) = reader.next().await {
-        let (number, request) = match frame {
-            Frame::Ask(number, request) => (Some(number), request),
+        let (request_id, request) = match frame {
+            Frame::Ask(request_id, request) => (Some(request_id), request),
             Frame::Tell(message) => (None, message),
             Frame::Hello { .. } | Frame::Reply(..) => {
                 return tracing::warn!("received a message from {from} that violates the protocol");
             }
         };
-        let Some(reply) = answer(from.clone(), request) else { continue };
-        let asker = number.map(|number| (number, replies.clone()));
+        let Some(reply) = handler(from.clone(), request) else { continue };
+        let reply_to = request_id.map(|request_id| (request_id, replies.clone()));
         spawn(async move {
             let reply = reply.await;
-            if let Some((number, replies)) = asker {
+            if let Some((request_id, replies)) = reply_to {
                 // Whoever asked may have gone.
-                let _gone = replies.send(Frame::Reply(number, reply));
+                let _send_result = replies.send(Frame::Reply(request_id, reply));
             }
         });
     }

@@ -10,10 +10,12 @@ use std::sync::Arc;
 use futures::future::BoxFuture;
 
 #[doc(hidden)]
-pub use simulated::{SimulatedDisk, Trouble};
+pub use simulated::{DiskFault, SimulatedDisk};
 
 #[doc(hidden)]
 pub use crate::compat::disk_aliases::*;
+#[doc(hidden)]
+pub use crate::compat::in_node_disk::*;
 
 /// Why a disk did not do what it was asked to.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -51,7 +53,7 @@ pub struct Disk(Arc<dyn Medium>);
 impl Disk {
     /// A disk on this medium.
     #[doc(hidden)]
-    pub fn on(medium: Arc<dyn Medium>) -> Disk {
+    pub fn new(medium: Arc<dyn Medium>) -> Disk {
         Disk(medium)
     }
 

@@ -6,6 +6,8 @@ use std::time::Duration;
 
 use super::InvariantMonitor;
 use crate::annotations::{Annotations, Role};
+#[doc(hidden)]
+pub use crate::compat::in_node_monitor_states::*;
 use crate::net::message_log;
 
 /// A change of what a node says of itself.
@@ -16,12 +18,12 @@ pub struct NodeState {
     /// Which node.
     pub node: Arc<str>,
     /// What it says.
-    pub says: Says,
+    pub says: StateChange,
 }
 
 /// What a node says of itself.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Says {
+pub enum StateChange {
     /// Its process ended or begins: it has no role, and holds nothing until it says so.
     Nothing,
     /// Its role, and the term or epoch in which it has it.
@@ -32,22 +34,22 @@ pub enum Says {
 
 impl InvariantMonitor {
     /// `node` has this role: `follower, term 3`.
-    pub fn role(&self, node: &Arc<str>, role: impl Into<String>) {
-        self.says(node, Says::Role(role.into()));
+    pub fn record_role(&self, node: &Arc<str>, role: impl Into<String>) {
+        self.record_change(node, StateChange::Role(role.into()));
     }
 
     /// `node` holds this under `key`, in words; `None` if it holds nothing there any more.
-    pub fn holds(&self, node: &Arc<str>, key: impl Into<String>, value: Option<String>) {
-        self.says(node, Says::Holds(key.into(), value));
+    pub fn record_value(&self, node: &Arc<str>, key: impl Into<String>, value: Option<String>) {
+        self.record_change(node, StateChange::Holds(key.into(), value));
     }
 
     /// The process of `node` ended, or begins: it does not lead, and whatever it held in memory is gone. Whoever stops a host may ask
     /// before it has a clock, so that the time is that of the last word of anybody.
-    pub fn ended(&self, node: &Arc<str>) {
-        self.follow(node);
+    pub fn record_process_reset(&self, node: &Arc<str>) {
+        self.record_follower(node);
         let states = &mut self.state().states;
         let at = states.last().map_or(Duration::ZERO, |last| last.at);
-        states.push(NodeState { at, node: node.clone(), says: Says::Nothing });
+        states.push(NodeState { at, node: node.clone(), says: StateChange::Nothing });
     }
 
     /// All that nodes said, in order.
@@ -70,10 +72,10 @@ impl InvariantMonitor {
             None => role.name.clone(),
         };
         self.state().annotations.roles.insert(text.clone(), role);
-        self.role(node, text);
+        self.record_role(node, text);
     }
 
-    fn says(&self, node: &Arc<str>, says: Says) {
+    fn record_change(&self, node: &Arc<str>, says: StateChange) {
         let at = message_log::now();
         self.state().states.push(NodeState { at, node: node.clone(), says });
     }
@@ -93,22 +95,22 @@ impl StateLog {
         StateLog { node: node.clone(), monitor: monitor.clone() }
     }
 
-    /// See [`InvariantMonitor::holds`].
-    pub fn holds(&self, key: &str, value: Option<String>) {
-        self.monitor.holds(&self.node, key, value);
+    /// See [`InvariantMonitor::record_value`].
+    pub fn record_value(&self, key: &str, value: Option<String>) {
+        self.monitor.record_value(&self.node, key, value);
     }
 
     /// Reports a stored value together with its version number, if it has a version.
-    pub fn holds_version(&self, key: &str, value: String, version: Option<u64>) {
+    pub fn record_versioned_value(&self, key: &str, value: String, version: Option<u64>) {
         if let Some(version) = version {
             let state = &mut *self.monitor.state();
             state.annotations.versions.insert(state.states.len(), version);
         }
-        self.holds(key, Some(value));
+        self.record_value(key, Some(value));
     }
 
     /// See [`InvariantMonitor::report_role`].
-    pub fn role(&self, role: Role) {
+    pub fn report_role(&self, role: Role) {
         self.monitor.report_role(&self.node, role);
     }
 }

@@ -3,32 +3,32 @@
 use bytes::Bytes;
 
 use crate::redis::keyspace::{Keyspace, Text, Value};
-use crate::redis::reply::{Answered, Refusal, Reply, integer};
+use crate::redis::reply::{CommandError, CommandResult, Reply, parse_integer};
 
-pub(super) fn incr(data: &mut Keyspace, args: &[Bytes]) -> Answered {
-    add(data, &args[0], 1)
+pub(super) fn incr(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
+    increment(keyspace, &args[0], 1)
 }
 
-pub(super) fn decr(data: &mut Keyspace, args: &[Bytes]) -> Answered {
-    add(data, &args[0], -1)
+pub(super) fn decr(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
+    increment(keyspace, &args[0], -1)
 }
 
-pub(super) fn incrby(data: &mut Keyspace, args: &[Bytes]) -> Answered {
-    add(data, &args[0], integer(&args[1]).ok_or(Refusal::NOT_AN_INTEGER)?)
+pub(super) fn incrby(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
+    increment(keyspace, &args[0], parse_integer(&args[1]).ok_or(CommandError::NOT_AN_INTEGER)?)
 }
 
-pub(super) fn decrby(data: &mut Keyspace, args: &[Bytes]) -> Answered {
-    let by = integer(&args[1]).ok_or(Refusal::NOT_AN_INTEGER)?;
-    add(data, &args[0], by.checked_neg().ok_or(Refusal::DECREMENT_OVERFLOW)?)
+pub(super) fn decrby(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
+    let delta = parse_integer(&args[1]).ok_or(CommandError::NOT_AN_INTEGER)?;
+    increment(keyspace, &args[0], delta.checked_neg().ok_or(CommandError::DECREMENT_OVERFLOW)?)
 }
 
 /// Not through `edit`: a refused increment of a missing key must not leave an empty string.
-fn add(data: &mut Keyspace, key: &Bytes, by: i64) -> Answered {
-    let old = match data.read::<Text>(key)? {
-        Some(text) => integer(text).ok_or(Refusal::NOT_AN_INTEGER)?,
+fn increment(keyspace: &mut Keyspace, key: &Bytes, delta: i64) -> CommandResult {
+    let old_value = match keyspace.read::<Text>(key)? {
+        Some(text) => parse_integer(text).ok_or(CommandError::NOT_AN_INTEGER)?,
         None => 0,
     };
-    let new = old.checked_add(by).ok_or(Refusal::OVERFLOW)?;
-    data.put(key, Value::Text(new.to_string().into()));
-    Ok(Reply::Integer(new))
+    let new_value = old_value.checked_add(delta).ok_or(CommandError::OVERFLOW)?;
+    keyspace.put(key, Value::Text(new_value.to_string().into()));
+    Ok(Reply::Integer(new_value))
 }

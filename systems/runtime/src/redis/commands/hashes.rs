@@ -3,89 +3,89 @@
 use bytes::Bytes;
 
 use crate::redis::keyspace::{Hash, Keyspace};
-use crate::redis::reply::{Answered, Refusal, Reply, integer};
+use crate::redis::reply::{CommandError, CommandResult, Reply, parse_integer};
 
-pub(super) fn hset(data: &mut Keyspace, args: &[Bytes]) -> Answered {
-    set_fields(data, args, "hset").map(Reply::count)
+pub(super) fn hset(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
+    set_fields(keyspace, args, "hset").map(Reply::from_count)
 }
 
-pub(super) fn hmset(data: &mut Keyspace, args: &[Bytes]) -> Answered {
-    set_fields(data, args, "hmset").map(|_| Reply::OK)
+pub(super) fn hmset(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
+    set_fields(keyspace, args, "hmset").map(|_| Reply::OK)
 }
 
 /// How many fields are new. The key is touched even when every field keeps its value.
-fn set_fields(data: &mut Keyspace, args: &[Bytes], name: &str) -> Result<usize, Refusal> {
+fn set_fields(keyspace: &mut Keyspace, args: &[Bytes], command_name: &str) -> Result<usize, CommandError> {
     let (pairs, []) = args[1..].as_chunks::<2>() else {
-        return Err(Refusal::arity(name));
+        return Err(CommandError::wrong_arity(command_name));
     };
-    data.edit(&args[0], |hash: &mut Hash| {
-        let before = hash.len();
+    keyspace.edit(&args[0], |hash: &mut Hash| {
+        let previous_len = hash.len();
         hash.extend(pairs.iter().map(|[field, value]| (field.clone(), value.clone())));
-        Ok((hash.len() - before, true))
+        Ok((hash.len() - previous_len, true))
     })
 }
 
-pub(super) fn hsetnx(data: &mut Keyspace, args: &[Bytes]) -> Answered {
-    data.edit(&args[0], |hash: &mut Hash| {
-        let missing = !hash.contains_key(&args[1]);
-        if missing {
+pub(super) fn hsetnx(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
+    keyspace.edit(&args[0], |hash: &mut Hash| {
+        let is_missing = !hash.contains_key(&args[1]);
+        if is_missing {
             hash.insert(args[1].clone(), args[2].clone());
         }
-        Ok((Reply::flag(missing), missing))
+        Ok((Reply::from_bool(is_missing), is_missing))
     })
 }
 
-pub(super) fn hget(data: &mut Keyspace, args: &[Bytes]) -> Answered {
-    let hash = data.read::<Hash>(&args[0])?;
+pub(super) fn hget(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
+    let hash = keyspace.read::<Hash>(&args[0])?;
     Ok(Reply::bulk_or_null(hash.and_then(|hash| hash.get(&args[1])).cloned()))
 }
 
-pub(super) fn hmget(data: &mut Keyspace, args: &[Bytes]) -> Answered {
-    let hash = data.read::<Hash>(&args[0])?;
-    let read = |field| Reply::bulk_or_null(hash.and_then(|hash| hash.get(field)).cloned());
-    Ok(Reply::Array(args[1..].iter().map(read).collect()))
+pub(super) fn hmget(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
+    let hash = keyspace.read::<Hash>(&args[0])?;
+    let read_field = |field| Reply::bulk_or_null(hash.and_then(|hash| hash.get(field)).cloned());
+    Ok(Reply::Array(args[1..].iter().map(read_field).collect()))
 }
 
-pub(super) fn hgetall(data: &mut Keyspace, args: &[Bytes]) -> Answered {
-    let hash = data.read::<Hash>(&args[0])?.into_iter().flatten();
-    Ok(Reply::bulks(hash.flat_map(|(field, value)| [field.clone(), value.clone()])))
+pub(super) fn hgetall(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
+    let hash = keyspace.read::<Hash>(&args[0])?.into_iter().flatten();
+    Ok(Reply::bulk_array(hash.flat_map(|(field, value)| [field.clone(), value.clone()])))
 }
 
-pub(super) fn hkeys(data: &mut Keyspace, args: &[Bytes]) -> Answered {
-    let hash = data.read::<Hash>(&args[0])?;
-    Ok(Reply::bulks(hash.into_iter().flat_map(Hash::keys).cloned()))
+pub(super) fn hkeys(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
+    let hash = keyspace.read::<Hash>(&args[0])?;
+    Ok(Reply::bulk_array(hash.into_iter().flat_map(Hash::keys).cloned()))
 }
 
-pub(super) fn hvals(data: &mut Keyspace, args: &[Bytes]) -> Answered {
-    let hash = data.read::<Hash>(&args[0])?;
-    Ok(Reply::bulks(hash.into_iter().flat_map(Hash::values).cloned()))
+pub(super) fn hvals(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
+    let hash = keyspace.read::<Hash>(&args[0])?;
+    Ok(Reply::bulk_array(hash.into_iter().flat_map(Hash::values).cloned()))
 }
 
-pub(super) fn hdel(data: &mut Keyspace, args: &[Bytes]) -> Answered {
-    data.edit(&args[0], |hash: &mut Hash| {
-        let removed = args[1..].iter().filter(|field| hash.remove(*field).is_some()).count();
-        Ok((Reply::count(removed), removed > 0))
+pub(super) fn hdel(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
+    keyspace.edit(&args[0], |hash: &mut Hash| {
+        let removed_count = args[1..].iter().filter(|field| hash.remove(*field).is_some()).count();
+        Ok((Reply::from_count(removed_count), removed_count > 0))
     })
 }
 
-pub(super) fn hexists(data: &mut Keyspace, args: &[Bytes]) -> Answered {
-    let hash = data.read::<Hash>(&args[0])?;
-    Ok(Reply::flag(hash.is_some_and(|hash| hash.contains_key(&args[1]))))
+pub(super) fn hexists(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
+    let hash = keyspace.read::<Hash>(&args[0])?;
+    Ok(Reply::from_bool(hash.is_some_and(|hash| hash.contains_key(&args[1]))))
 }
 
-pub(super) fn hlen(data: &mut Keyspace, args: &[Bytes]) -> Answered {
-    Ok(Reply::count(data.read::<Hash>(&args[0])?.map_or(0, Hash::len)))
+pub(super) fn hlen(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
+    Ok(Reply::from_count(keyspace.read::<Hash>(&args[0])?.map_or(0, Hash::len)))
 }
 
-pub(super) fn hincrby(data: &mut Keyspace, args: &[Bytes]) -> Answered {
-    let by = integer(&args[2]).ok_or(Refusal::NOT_AN_INTEGER)?;
-    data.edit(&args[0], |hash: &mut Hash| {
-        let old = match hash.get(&args[1]) {
-            Some(value) => integer(value).ok_or(Refusal::HASH_NOT_AN_INTEGER)?,
+pub(super) fn hincrby(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
+    let delta = parse_integer(&args[2]).ok_or(CommandError::NOT_AN_INTEGER)?;
+    keyspace.edit(&args[0], |hash: &mut Hash| {
+        let old_value = match hash.get(&args[1]) {
+            Some(value) => parse_integer(value).ok_or(CommandError::HASH_NOT_AN_INTEGER)?,
             None => 0,
         };
-        let new = old.checked_add(by).ok_or(Refusal::OVERFLOW)?;
-        hash.insert(args[1].clone(), new.to_string().into());
-        Ok((Reply::Integer(new), true))
+        let new_value = old_value.checked_add(delta).ok_or(CommandError::OVERFLOW)?;
+        hash.insert(args[1].clone(), new_value.to_string().into());
+        Ok((Reply::Integer(new_value), true))
     })
 }

@@ -4,47 +4,47 @@ use bytes::Bytes;
 
 use crate::redis::glob;
 use crate::redis::keyspace::{Keyspace, Value};
-use crate::redis::reply::{Answered, Refusal, Reply};
+use crate::redis::reply::{CommandError, CommandResult, Reply};
 
-pub(super) fn del(data: &mut Keyspace, args: &[Bytes]) -> Answered {
-    Ok(Reply::count(args.iter().filter(|key| data.remove(key).is_some()).count()))
+pub(super) fn del(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
+    Ok(Reply::from_count(args.iter().filter(|key| keyspace.remove(key).is_some()).count()))
 }
 
 /// A key that is named twice counts twice.
-pub(super) fn exists(data: &mut Keyspace, args: &[Bytes]) -> Answered {
-    Ok(Reply::count(args.iter().filter(|key| data.contains(key)).count()))
+pub(super) fn exists(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
+    Ok(Reply::from_count(args.iter().filter(|key| keyspace.contains(key)).count()))
 }
 
-pub(super) fn kind(data: &mut Keyspace, args: &[Bytes]) -> Answered {
-    Ok(Reply::Status(data.get(&args[0]).map_or("none", Value::kind).into()))
+pub(super) fn key_type(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
+    Ok(Reply::Status(keyspace.get(&args[0]).map_or("none", Value::type_name).into()))
 }
 
-pub(super) fn keys(data: &mut Keyspace, args: &[Bytes]) -> Answered {
-    Ok(Reply::bulks(data.keys().filter(|key| glob::matches(&args[0], key)).cloned()))
+pub(super) fn keys(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
+    Ok(Reply::bulk_array(keyspace.keys().filter(|key| glob::matches(&args[0], key)).cloned()))
 }
 
 /// A key renamed to itself is not touched.
-pub(super) fn rename(data: &mut Keyspace, args: &[Bytes]) -> Answered {
-    if !data.contains(&args[0]) {
-        return Err(Refusal::NO_SUCH_KEY);
+pub(super) fn rename(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
+    if !keyspace.contains(&args[0]) {
+        return Err(CommandError::NO_SUCH_KEY);
     }
     if args[0] != args[1]
-        && let Some(value) = data.remove(&args[0])
+        && let Some(value) = keyspace.remove(&args[0])
     {
-        data.put(&args[1], value);
+        keyspace.put(&args[1], value);
     }
     Ok(Reply::OK)
 }
 
-pub(super) fn dbsize(data: &mut Keyspace, _: &[Bytes]) -> Answered {
-    Ok(Reply::count(data.len()))
+pub(super) fn dbsize(keyspace: &mut Keyspace, _: &[Bytes]) -> CommandResult {
+    Ok(Reply::from_count(keyspace.len()))
 }
 
-pub(super) fn flush(data: &mut Keyspace, args: &[Bytes]) -> Answered {
-    let known = |arg: &Bytes| arg.eq_ignore_ascii_case(b"sync") || arg.eq_ignore_ascii_case(b"async");
-    if args.len() > 1 || !args.iter().all(known) {
-        return Err(Refusal::SYNTAX);
+pub(super) fn flush(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
+    let is_valid_option = |arg: &Bytes| arg.eq_ignore_ascii_case(b"sync") || arg.eq_ignore_ascii_case(b"async");
+    if args.len() > 1 || !args.iter().all(is_valid_option) {
+        return Err(CommandError::SYNTAX);
     }
-    data.clear();
+    keyspace.clear();
     Ok(Reply::OK)
 }

@@ -12,26 +12,26 @@ mod strings;
 use bytes::Bytes;
 
 use super::keyspace::Keyspace;
-use super::reply::Answered;
+use super::reply::CommandResult;
 
 /// A command on data: its arguments, its own name not among them, and the data.
-pub(super) type Run = fn(&mut Keyspace, &[Bytes]) -> Answered;
+pub(super) type Handler = fn(&mut Keyspace, &[Bytes]) -> CommandResult;
 
 /// A row of the table.
 pub(super) struct Command {
     /// In lower case, as Redis names it in its errors.
     pub(super) name: &'static str,
     /// The least number of arguments, the name not counted.
-    pub(super) least: usize,
+    pub(super) min_args: usize,
     /// The most.
-    pub(super) most: usize,
-    pub(super) run: Run,
+    pub(super) max_args: usize,
+    pub(super) handler: Handler,
 }
 
-const MANY: usize = usize::MAX;
+const UNBOUNDED: usize = usize::MAX;
 
-const fn command(name: &'static str, least: usize, most: usize, run: Run) -> Command {
-    Command { name, least, most, run }
+const fn command(name: &'static str, min_args: usize, max_args: usize, handler: Handler) -> Command {
+    Command { name, min_args, max_args, handler }
 }
 
 /// Bounds as in Redis's own table, which is checked before a command is queued. What a command
@@ -41,54 +41,54 @@ const COMMANDS: &[Command] = &[
     command("dbsize", 0, 0, keys::dbsize),
     command("decr", 1, 1, counters::decr),
     command("decrby", 2, 2, counters::decrby),
-    command("del", 1, MANY, keys::del),
-    command("exists", 1, MANY, keys::exists),
-    command("flushall", 0, MANY, keys::flush),
-    command("flushdb", 0, MANY, keys::flush),
+    command("del", 1, UNBOUNDED, keys::del),
+    command("exists", 1, UNBOUNDED, keys::exists),
+    command("flushall", 0, UNBOUNDED, keys::flush),
+    command("flushdb", 0, UNBOUNDED, keys::flush),
     command("get", 1, 1, strings::get),
     command("getdel", 1, 1, strings::getdel),
     command("getset", 2, 2, strings::getset),
-    command("hdel", 2, MANY, hashes::hdel),
+    command("hdel", 2, UNBOUNDED, hashes::hdel),
     command("hexists", 2, 2, hashes::hexists),
     command("hget", 2, 2, hashes::hget),
     command("hgetall", 1, 1, hashes::hgetall),
     command("hincrby", 3, 3, hashes::hincrby),
     command("hkeys", 1, 1, hashes::hkeys),
     command("hlen", 1, 1, hashes::hlen),
-    command("hmget", 2, MANY, hashes::hmget),
-    command("hmset", 3, MANY, hashes::hmset),
-    command("hset", 3, MANY, hashes::hset),
+    command("hmget", 2, UNBOUNDED, hashes::hmget),
+    command("hmset", 3, UNBOUNDED, hashes::hmset),
+    command("hset", 3, UNBOUNDED, hashes::hset),
     command("hsetnx", 3, 3, hashes::hsetnx),
     command("hvals", 1, 1, hashes::hvals),
     command("incr", 1, 1, counters::incr),
     command("incrby", 2, 2, counters::incrby),
     command("keys", 1, 1, keys::keys),
     command("llen", 1, 1, lists::llen),
-    command("lpop", 1, MANY, lists::lpop),
-    command("lpush", 2, MANY, lists::lpush),
+    command("lpop", 1, UNBOUNDED, lists::lpop),
+    command("lpush", 2, UNBOUNDED, lists::lpush),
     command("lrange", 3, 3, lists::lrange),
-    command("mget", 1, MANY, strings::mget),
-    command("mset", 2, MANY, strings::mset),
-    command("msetnx", 2, MANY, strings::msetnx),
+    command("mget", 1, UNBOUNDED, strings::mget),
+    command("mset", 2, UNBOUNDED, strings::mset),
+    command("msetnx", 2, UNBOUNDED, strings::msetnx),
     command("rename", 2, 2, keys::rename),
-    command("rpop", 1, MANY, lists::rpop),
-    command("rpush", 2, MANY, lists::rpush),
-    command("sadd", 2, MANY, sets::sadd),
+    command("rpop", 1, UNBOUNDED, lists::rpop),
+    command("rpush", 2, UNBOUNDED, lists::rpush),
+    command("sadd", 2, UNBOUNDED, sets::sadd),
     command("scard", 1, 1, sets::scard),
-    command("set", 2, MANY, strings::set),
+    command("set", 2, UNBOUNDED, strings::set),
     command("setnx", 2, 2, strings::setnx),
     command("sismember", 2, 2, sets::sismember),
     command("smembers", 1, 1, sets::smembers),
-    command("srem", 2, MANY, sets::srem),
+    command("srem", 2, UNBOUNDED, sets::srem),
     command("strlen", 1, 1, strings::strlen),
-    command("type", 1, 1, keys::kind),
-    command("unlink", 1, MANY, keys::del),
+    command("type", 1, 1, keys::key_type),
+    command("unlink", 1, UNBOUNDED, keys::del),
 ];
 
 /// The command of that name in lower case.
 pub(super) fn find(name: &str) -> Option<&'static Command> {
-    let found = COMMANDS.binary_search_by(|command| command.name.cmp(name));
-    found.ok().map(|index| &COMMANDS[index])
+    let search_result = COMMANDS.binary_search_by(|command| command.name.cmp(name));
+    search_result.ok().map(|index| &COMMANDS[index])
 }
 
 #[cfg(test)]
@@ -96,7 +96,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_command_of_the_table_is_found() {
+    fn finds_every_command_in_the_table() {
         assert!(COMMANDS.iter().all(|command| find(command.name).is_some()));
         assert!(find("nosuch").is_none());
     }

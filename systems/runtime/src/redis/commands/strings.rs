@@ -3,109 +3,109 @@
 use bytes::{Bytes, BytesMut};
 
 use crate::redis::keyspace::{Keyspace, Text, Value};
-use crate::redis::reply::{Answered, Refusal, Reply};
+use crate::redis::reply::{CommandError, CommandResult, Reply};
 
-pub(super) fn get(data: &mut Keyspace, args: &[Bytes]) -> Answered {
-    Ok(Reply::bulk_or_null(data.read::<Text>(&args[0])?.cloned()))
+pub(super) fn get(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
+    Ok(Reply::bulk_or_null(keyspace.read::<Text>(&args[0])?.cloned()))
 }
 
-pub(super) fn getset(data: &mut Keyspace, args: &[Bytes]) -> Answered {
-    let old = get(data, args)?;
-    data.put(&args[0], Value::Text(args[1].clone()));
-    Ok(old)
+pub(super) fn getset(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
+    let old_value = get(keyspace, args)?;
+    keyspace.put(&args[0], Value::Text(args[1].clone()));
+    Ok(old_value)
 }
 
-pub(super) fn getdel(data: &mut Keyspace, args: &[Bytes]) -> Answered {
-    let old = get(data, args)?;
-    data.remove(&args[0]);
-    Ok(old)
+pub(super) fn getdel(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
+    let old_value = get(keyspace, args)?;
+    keyspace.remove(&args[0]);
+    Ok(old_value)
 }
 
 #[derive(Default)]
 struct SetOptions {
     only_if_missing: bool,
     only_if_present: bool,
-    answer_old: bool,
+    return_old_value: bool,
 }
 
 impl SetOptions {
-    fn parse(args: &[Bytes]) -> Result<SetOptions, Refusal> {
+    fn parse(args: &[Bytes]) -> Result<SetOptions, CommandError> {
         let mut options = SetOptions::default();
-        let mut expires = false;
-        let mut keeps = false;
+        let mut has_expiry = false;
+        let mut has_keepttl = false;
         let mut args = args.iter();
         while let Some(arg) = args.next() {
             match arg.to_ascii_lowercase().as_slice() {
                 b"nx" if !options.only_if_present => options.only_if_missing = true,
                 b"xx" if !options.only_if_missing => options.only_if_present = true,
-                b"get" => options.answer_old = true,
-                b"keepttl" if !expires => keeps = true,
-                b"ex" | b"px" | b"exat" | b"pxat" if !expires && !keeps => {
-                    args.next().ok_or(Refusal::SYNTAX)?;
-                    expires = true;
+                b"get" => options.return_old_value = true,
+                b"keepttl" if !has_expiry => has_keepttl = true,
+                b"ex" | b"px" | b"exat" | b"pxat" if !has_expiry && !has_keepttl => {
+                    args.next().ok_or(CommandError::SYNTAX)?;
+                    has_expiry = true;
                 }
-                _ => return Err(Refusal::SYNTAX),
+                _ => return Err(CommandError::SYNTAX),
             }
         }
-        if expires { Err(Refusal::NO_EXPIRY) } else { Ok(options) }
+        if has_expiry { Err(CommandError::NO_EXPIRY) } else { Ok(options) }
     }
 }
 
-pub(super) fn set(data: &mut Keyspace, args: &[Bytes]) -> Answered {
+pub(super) fn set(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
     let options = SetOptions::parse(&args[2..])?;
-    let old = options.answer_old.then(|| get(data, args)).transpose()?;
-    let present = data.contains(&args[0]);
-    if (options.only_if_missing && present) || (options.only_if_present && !present) {
-        return Ok(old.unwrap_or(Reply::Null));
+    let old_value = options.return_old_value.then(|| get(keyspace, args)).transpose()?;
+    let exists = keyspace.contains(&args[0]);
+    if (options.only_if_missing && exists) || (options.only_if_present && !exists) {
+        return Ok(old_value.unwrap_or(Reply::Null));
     }
-    data.put(&args[0], Value::Text(args[1].clone()));
-    Ok(old.unwrap_or(Reply::OK))
+    keyspace.put(&args[0], Value::Text(args[1].clone()));
+    Ok(old_value.unwrap_or(Reply::OK))
 }
 
-pub(super) fn setnx(data: &mut Keyspace, args: &[Bytes]) -> Answered {
-    let missing = !data.contains(&args[0]);
-    if missing {
-        data.put(&args[0], Value::Text(args[1].clone()));
+pub(super) fn setnx(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
+    let is_missing = !keyspace.contains(&args[0]);
+    if is_missing {
+        keyspace.put(&args[0], Value::Text(args[1].clone()));
     }
-    Ok(Reply::flag(missing))
+    Ok(Reply::from_bool(is_missing))
 }
 
 /// A key of another kind reads as missing here: `MGET` never fails.
-pub(super) fn mget(data: &mut Keyspace, args: &[Bytes]) -> Answered {
-    let read = |key| Reply::bulk_or_null(data.read::<Text>(key).ok().flatten().cloned());
-    Ok(Reply::Array(args.iter().map(read).collect()))
+pub(super) fn mget(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
+    let read_key = |key| Reply::bulk_or_null(keyspace.read::<Text>(key).ok().flatten().cloned());
+    Ok(Reply::Array(args.iter().map(read_key).collect()))
 }
 
-pub(super) fn mset(data: &mut Keyspace, args: &[Bytes]) -> Answered {
+pub(super) fn mset(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
     let (pairs, []) = args.as_chunks::<2>() else {
-        return Err(Refusal::arity("mset"));
+        return Err(CommandError::wrong_arity("mset"));
     };
     for [key, value] in pairs {
-        data.put(key, Value::Text(value.clone()));
+        keyspace.put(key, Value::Text(value.clone()));
     }
     Ok(Reply::OK)
 }
 
-pub(super) fn msetnx(data: &mut Keyspace, args: &[Bytes]) -> Answered {
+pub(super) fn msetnx(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
     let (pairs, []) = args.as_chunks::<2>() else {
-        return Err(Refusal::arity("msetnx"));
+        return Err(CommandError::wrong_arity("msetnx"));
     };
-    let all_missing = !pairs.iter().any(|[key, _]| data.contains(key));
+    let all_missing = !pairs.iter().any(|[key, _]| keyspace.contains(key));
     if all_missing {
-        mset(data, args)?;
+        mset(keyspace, args)?;
     }
-    Ok(Reply::flag(all_missing))
+    Ok(Reply::from_bool(all_missing))
 }
 
-pub(super) fn append(data: &mut Keyspace, args: &[Bytes]) -> Answered {
-    data.edit(&args[0], |text: &mut Text| {
-        let mut longer = BytesMut::from(text.as_ref());
-        longer.extend_from_slice(&args[1]);
-        *text = longer.freeze();
-        Ok((Reply::count(text.len()), true))
+pub(super) fn append(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
+    keyspace.edit(&args[0], |text: &mut Text| {
+        let mut combined = BytesMut::from(text.as_ref());
+        combined.extend_from_slice(&args[1]);
+        *text = combined.freeze();
+        Ok((Reply::from_count(text.len()), true))
     })
 }
 
-pub(super) fn strlen(data: &mut Keyspace, args: &[Bytes]) -> Answered {
-    Ok(Reply::count(data.read::<Text>(&args[0])?.map_or(0, Bytes::len)))
+pub(super) fn strlen(keyspace: &mut Keyspace, args: &[Bytes]) -> CommandResult {
+    Ok(Reply::from_count(keyspace.read::<Text>(&args[0])?.map_or(0, Bytes::len)))
 }

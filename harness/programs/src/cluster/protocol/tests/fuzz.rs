@@ -9,9 +9,12 @@ use serde_json::Value as Json;
 
 use super::super::resp::read_reply;
 use super::super::sql::Dialect;
-use super::super::statements::verbs;
+use super::super::statements::leading_keywords;
 use super::super::{mysql, postgres};
-use super::sql::{MORE, my, my_error, my_ok, my_rows, pg, pg_error, pg_rows, pg_tag, run};
+use super::sql::{
+    MORE_RESULTS, mysql_error, mysql_ok, mysql_packet, mysql_rows, pg_command_complete, pg_error, pg_message, pg_rows,
+    run_scripted_query,
+};
 use super::*;
 use crate::cluster::request_config::Login;
 
@@ -24,7 +27,7 @@ fn for_each_seed(test: impl Fn(&mut ChaCha8Rng)) {
 }
 
 /// Changes, inserts or removes up to three bytes, or truncates the input.
-fn mutate(rng: &mut ChaCha8Rng, mut bytes: Vec<u8>) -> Vec<u8> {
+fn mutate_bytes(rng: &mut ChaCha8Rng, mut bytes: Vec<u8>) -> Vec<u8> {
     for _ in 0..rng.random_range(0..4).min(bytes.len()) {
         let index = rng.random_range(0..bytes.len().max(1));
         let byte = if rng.random() { rng.random() } else { *b"\0\x01\x7f\xfb\xfc\xfe\xff-9\r\n".choose(rng).unwrap() };
@@ -40,7 +43,7 @@ fn mutate(rng: &mut ChaCha8Rng, mut bytes: Vec<u8>) -> Vec<u8> {
 }
 
 /// Concatenates a few random parts.
-fn sequence(rng: &mut ChaCha8Rng, parts: &[impl AsRef<[u8]>]) -> Vec<u8> {
+fn concat_random_parts(rng: &mut ChaCha8Rng, parts: &[impl AsRef<[u8]>]) -> Vec<u8> {
     (0..rng.random_range(0..6)).flat_map(|_| parts.choose(rng).unwrap().as_ref().to_vec()).collect()
 }
 
@@ -69,35 +72,50 @@ fn to_json(frame: OwnedFrame) -> Json {
 fn resp_agrees_with_the_redis_protocol_crate_and_survives_mutation() {
     for_each_seed(|rng| {
         let reply = random_resp(rng, 0).into_bytes();
-        let read = |bytes: &[u8], segment| finish(read_reply(&mut wire(bytes, segment))).map_err(|it| it.to_string());
+        let read = |bytes: &[u8], segment_bytes| {
+            poll_once(read_reply(&mut scripted_wire(bytes, segment_bytes))).map_err(|error| error.to_string())
+        };
         assert_eq!(read(&reply, rng.random_range(1..9)), Ok(Ok(to_json(decode(&reply).unwrap().unwrap().0))));
         assert!(read(&reply[..rng.random_range(0..reply.len())], 5).is_err(), "a prefix is not a reply");
-        let mutated = mutate(rng, reply);
+        let mutated = mutate_bytes(rng, reply);
         assert_eq!(read(&mutated, 1), read(&mutated, usize::MAX));
     });
 }
 
-fn fuzz_query(dialect: Dialect, parts: &[Vec<u8>], end: &[u8]) {
+fn fuzz_query(dialect: Dialect, parts: &[Vec<u8>], terminator: &[u8]) {
     for_each_seed(|rng| {
-        let valid = [&sequence(rng, parts), end].concat();
-        let read =
-            |bytes: &[u8], segment| run(dialect, "CALL p(); UPDATE t", bytes, segment).map_err(|it| it.to_string());
-        assert!(read(&valid[..rng.random_range(0..valid.len())], 5).is_err(), "a prefix is not a result");
-        let mutated = mutate(rng, valid);
+        let valid_response = [&concat_random_parts(rng, parts), terminator].concat();
+        let read = |bytes: &[u8], segment_bytes| {
+            run_scripted_query(dialect, "CALL p(); UPDATE t", bytes, segment_bytes).map_err(|error| error.to_string())
+        };
+        assert!(
+            read(&valid_response[..rng.random_range(0..valid_response.len())], 5).is_err(),
+            "a prefix is not a result"
+        );
+        let mutated = mutate_bytes(rng, valid_response);
         assert_eq!(read(&mutated, 1), read(&mutated, usize::MAX));
     });
 }
 
 #[test]
 fn postgres_results_survive_mutation() {
-    let parts = [pg_rows(17, &["\\x31", ""]), pg_rows(16, &["t"]), pg_tag("INSERT 0 1"), pg_error("ERROR", "40001")];
-    fuzz_query(Dialect::Postgres, &parts, &pg(b'Z', b"I"));
+    let parts = [
+        pg_rows(17, &["\\x31", ""]),
+        pg_rows(16, &["t"]),
+        pg_command_complete("INSERT 0 1"),
+        pg_error("ERROR", "40001"),
+    ];
+    fuzz_query(Dialect::Postgres, &parts, &pg_message(b'Z', b"I"));
 }
 
 #[test]
 fn mysql_results_survive_mutation() {
-    let rows = my_rows(16, &[b"\x0217", b"\xfb", b"\xfd\x01\0\0a"], MORE);
-    fuzz_query(Dialect::Mysql, &[rows.clone(), rows, my_ok(1, MORE), my_error(1213, "40001")], &my_ok(0, 2));
+    let rows = mysql_rows(16, &[b"\x0217", b"\xfb", b"\xfd\x01\0\0a"], MORE_RESULTS);
+    fuzz_query(
+        Dialect::Mysql,
+        &[rows.clone(), rows, mysql_ok(1, MORE_RESULTS), mysql_error(1213, "40001")],
+        &mysql_ok(0, 2),
+    );
 }
 
 #[test]
@@ -105,23 +123,26 @@ fn logins_survive_mutation() {
     let login = Login { password: Some("secret".into()), ..Login::default() };
     let scram = [&b"\0\0\0\x0aSCRAM-SHA-256\0\0"[..], b"\0\0\0\x0br=a,s=YQ==,i=2", b"\0\0\0\x0cv=", b"\0\0\0\0"];
     let greeting = [&b"\x0a8.0\0"[..], &[7; 43], b"\0mysql_native_password\0"].concat();
-    let switch = [&b"\xfemysql_native_password\0"[..], &[7; 20], b"\0"].concat();
-    for (dialect, valid) in [
-        (Dialect::Postgres, [scram.map(|body| pg(b'R', body)).concat(), pg(b'Z', b"I")].concat()),
-        (Dialect::Mysql, [my(&greeting), my(&switch), my_ok(0, 0), my_ok(0, 2)].concat()),
+    let auth_switch = [&b"\xfemysql_native_password\0"[..], &[7; 20], b"\0"].concat();
+    for (dialect, valid_handshake) in [
+        (Dialect::Postgres, [scram.map(|body| pg_message(b'R', body)).concat(), pg_message(b'Z', b"I")].concat()),
+        (
+            Dialect::Mysql,
+            [mysql_packet(&greeting), mysql_packet(&auth_switch), mysql_ok(0, 0), mysql_ok(0, 2)].concat(),
+        ),
     ] {
-        let attempt = |bytes: &[u8], segment| {
-            let wire = &mut wire(bytes, segment);
+        let try_login = |bytes: &[u8], segment_bytes| {
+            let wire = &mut scripted_wire(bytes, segment_bytes);
             let result = match dialect {
-                Dialect::Postgres => finish(postgres::log_in(wire, &login)),
-                Dialect::Mysql => finish(mysql::log_in(wire, &login)),
+                Dialect::Postgres => poll_once(postgres::log_in(wire, &login)),
+                Dialect::Mysql => poll_once(mysql::log_in(wire, &login)),
             };
             result.map_err(|error| error.to_string())
         };
-        assert_eq!(attempt(&valid, 3), Ok(()));
+        assert_eq!(try_login(&valid_handshake, 3), Ok(()));
         for_each_seed(|rng| {
-            let mutated = mutate(rng, valid.clone());
-            assert_eq!(attempt(&mutated, 1), attempt(&mutated, usize::MAX));
+            let mutated = mutate_bytes(rng, valid_handshake.clone());
+            assert_eq!(try_login(&mutated, 1), try_login(&mutated, usize::MAX));
         });
     }
 }
@@ -131,22 +152,26 @@ fn compressed_bodies_survive_mutation() {
     let bodies = super::http::encoded_bodies();
     for_each_seed(|rng| {
         let (coding, body) = bodies.choose(rng).unwrap();
-        let decoded = super::http::decode(coding, mutate(rng, body.clone()));
+        let decoded = super::http::decode(coding, mutate_bytes(rng, body.clone()));
         assert!(decoded.is_err() || decoded.is_ok_and(|body| body.len() <= super::super::wire::MAX_RESPONSE_BYTES));
     });
 }
 
 #[test]
-fn arbitrary_text_has_an_outcome() {
+fn interprets_arbitrary_text_without_panicking() {
     let parts =
         ["[", "]", "{", "}", "\"", "'", "\"v\":", "17", ",", ";", "é", "\n", "error", "$$", "/*", "--", "<b>", "="];
     let selectors = ["", "value = '/v/*'", "value = '<b>{value}'", "value = '{value},'", "base64 = true"];
     for_each_seed(|rng| {
-        let text = String::from_utf8([sequence(rng, &parts), sequence(rng, &parts)].concat()).unwrap();
-        assert!(verbs(&text).len() <= 1 + text.matches(';').count());
+        let text =
+            String::from_utf8([concat_random_parts(rng, &parts), concat_random_parts(rng, &parts)].concat()).unwrap();
+        assert!(leading_keywords(&text).len() <= 1 + text.matches(';').count());
         let config = format!("redis = 'X'\n{}", selectors.choose(rng).unwrap());
         for intent in [Intent::Write, Intent::Cas, Intent::Read, Intent::ReadList] {
-            assert_ne!(summarize(&config, intent, |it| it.value(text.clone().into())), "next node");
+            assert_ne!(
+                summarize_outcome(&config, intent, |interpreter| interpreter.interpret_value(text.clone().into())),
+                "next node"
+            );
         }
     });
 }

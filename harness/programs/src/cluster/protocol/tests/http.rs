@@ -11,22 +11,24 @@ use super::super::compression::decode_body;
 use super::super::http::{build_request, interpret};
 use super::super::wire::{MAX_RESPONSE_BYTES, WireError};
 use super::*;
-use crate::cluster::ask::About;
+use crate::cluster::requester::RequestArgs;
 
 fn response(status: u16, body: &str) -> Response<Bytes> {
     Response::builder().status(status).header("location", "http://n2/").body(body.to_owned().into()).unwrap()
 }
 
 #[track_caller]
-fn check(intent: Intent, cases: &[(&str, u16, &str, &str)]) {
-    for (keys, status, body, expected) in cases {
-        let actual = summarize(&format!("post = '/'\n{keys}"), intent, |it| interpret(it, &response(*status, body)));
-        assert_eq!(actual, *expected, "{keys}: {status} {body}");
+fn assert_outcomes(intent: Intent, cases: &[(&str, u16, &str, &str)]) {
+    for (extra_config, status, body, expected) in cases {
+        let actual = summarize_outcome(&format!("post = '/'\n{extra_config}"), intent, |interpreter| {
+            interpret(interpreter, &response(*status, body))
+        });
+        assert_eq!(actual, *expected, "{extra_config}: {status} {body}");
     }
 }
 
 #[test]
-fn a_status_is_definite_only_if_the_specification_says_so() {
+fn classifies_status_codes_according_to_the_http_spec() {
     for (statuses, expected) in [
         (&[200, 201, 204][..], "ok"),
         (&[400, 404, 409, 412, 501], "fail"),
@@ -35,14 +37,14 @@ fn a_status_is_definite_only_if_the_specification_says_so() {
         (&[421], "next node"),
     ] {
         for status in statuses {
-            check(Intent::Write, &[("", *status, "", expected)]);
+            assert_outcomes(Intent::Write, &[("", *status, "", expected)]);
         }
     }
 }
 
 #[test]
-fn a_config_can_declare_any_status_or_body() {
-    check(
+fn config_overrides_the_outcome_by_status_or_body() {
+    assert_outcomes(
         Intent::Write,
         &[
             ("ok = [202]", 202, "queued", "ok"),
@@ -66,17 +68,20 @@ fn a_config_can_declare_any_status_or_body() {
 #[test]
 fn an_error_in_a_successful_response_is_not_an_acknowledgment() {
     for body in [r#"{"error":"no leader"}"#, r#"{"ok":false}"#, r#"{"status":"queued"}"#, "ERROR: busy", "false"] {
-        check(Intent::Write, &[("", 200, body, "info")]);
+        assert_outcomes(Intent::Write, &[("", 200, body, "info")]);
     }
     for body in ["null", "{}", "[]", "17", "Saved", r#"{"error":null,"created":false}"#, r#"{"errors":[]}"#] {
-        check(Intent::Write, &[("", 200, body, "ok")]);
+        assert_outcomes(Intent::Write, &[("", 200, body, "ok")]);
     }
-    check(Intent::Write, &[("value = '/ok'", 200, r#"{"ok":false}"#, "fail"), ("value = '/ok'", 200, "{}", "info")]);
+    assert_outcomes(
+        Intent::Write,
+        &[("value = '/ok'", 200, r#"{"ok":false}"#, "fail"), ("value = '/ok'", 200, "{}", "info")],
+    );
 }
 
 #[test]
 fn a_compare_and_set_is_definite_only_with_a_clear_result() {
-    check(
+    assert_outcomes(
         Intent::Cas,
         &[
             ("", 200, "", "ok"),
@@ -101,7 +106,7 @@ fn a_compare_and_set_is_definite_only_with_a_clear_result() {
 
 #[test]
 fn a_read_distinguishes_a_missing_key_from_an_error() {
-    check(
+    assert_outcomes(
         Intent::Read,
         &[
             ("", 200, "17\n", "17"),
@@ -130,23 +135,23 @@ fn a_read_distinguishes_a_missing_key_from_an_error() {
 #[test]
 fn a_format_4_plan_keeps_its_outcomes() {
     for (status, expected) in [(202, "ok"), (429, "next node")] {
-        let old = |it: &Interpreter<'_>| {
-            interpret(&Interpreter { version: ClientVersion::Format4, ..*it }, &response(status, "0"))
+        let interpret_as_format_4 = |interpreter: &Interpreter<'_>| {
+            interpret(&Interpreter { version: ClientVersion::Format4, ..*interpreter }, &response(status, "0"))
         };
-        assert_eq!(summarize("put = '/'", Intent::Write, old), expected);
+        assert_eq!(summarize_outcome("put = '/'", Intent::Write, interpret_as_format_4), expected);
     }
 }
 
 #[test]
-fn a_request_has_one_host_and_announces_an_empty_body() {
-    for (method, headers, host, lengths) in
+fn request_has_one_host_header_and_a_content_length_for_an_empty_body() {
+    for (method, headers, host, content_length_count) in
         [("GET", "{}", "n1", 0), ("POST", "{}", "n1", 1), ("PUT", "{ Host = 'a', Content-Length = '0' }", "a", 1)]
     {
         let request = &toml::from_str(&format!("get = '/'\nheaders = {headers}")).unwrap();
         let interpreter = Interpreter { request, intent: Intent::Write, key: "", version: ClientVersion::Current };
-        let built = build_request(&interpreter, "n1", (method, "/"), About::default()).unwrap();
-        assert_eq!(Vec::from_iter(built.headers().get_all("host")), [host]);
-        assert_eq!(built.headers().get_all("content-length").iter().count(), lengths);
+        let http_request = build_request(&interpreter, "n1", (method, "/"), RequestArgs::default()).unwrap();
+        assert_eq!(Vec::from_iter(http_request.headers().get_all("host")), [host]);
+        assert_eq!(http_request.headers().get_all("content-length").iter().count(), content_length_count);
     }
 }
 
@@ -186,7 +191,7 @@ fn compressed_bodies_are_decoded() {
 }
 
 #[test]
-fn a_decompression_bomb_is_refused() {
+fn rejects_a_decompression_bomb() {
     let bomb = gzip(&vec![0; MAX_RESPONSE_BYTES / 16]).repeat(1000);
     assert!(matches!(decode("gzip", bomb), Err(WireError::TooLarge)));
 }

@@ -6,8 +6,8 @@ use super::super::wire::{MAX_DEPTH, MAX_RESPONSE_BYTES, WireError};
 use super::*;
 
 #[test]
-fn a_reply_decides_the_outcome() {
-    for (intent, command, keys, reply, expected) in [
+fn maps_replies_to_outcomes() {
+    for (intent, command, extra_config, reply, expected) in [
         (Intent::Write, "SET", "", "+OK", "ok"),
         (Intent::Write, "HSET", "", ":0", "ok"),
         (Intent::Write, "SETNX", "", ":0", "info"),
@@ -29,16 +29,18 @@ fn a_reply_decides_the_outcome() {
         (Intent::Read, "GET", "none = ['no such']", "-ERR no such key", "nil"),
         (Intent::ReadList, "XRANGE", "value = '/*/1/1'", "*1\r\n*2\r\n+1-0\r\n*2\r\n+v\r\n+17", "[17]"),
     ] {
-        let parsed = finish(read_reply(&mut wire(format!("{reply}\r\n").as_bytes(), 3))).unwrap();
+        let parsed_reply = poll_once(read_reply(&mut scripted_wire(format!("{reply}\r\n").as_bytes(), 3))).unwrap();
         let words: Vec<String> = command.split(' ').map(str::to_owned).collect();
-        let actual = summarize(&format!("redis = 'X'\n{keys}"), intent, |it| interpret(it, &words, parsed));
-        assert_eq!(actual, expected, "{command} {keys}: {reply:?}");
+        let actual = summarize_outcome(&format!("redis = 'X'\n{extra_config}"), intent, |interpreter| {
+            interpret(interpreter, &words, parsed_reply)
+        });
+        assert_eq!(actual, expected, "{command} {extra_config}: {reply:?}");
     }
 }
 
 #[test]
-fn an_oversized_reply_is_refused_before_it_arrives() {
-    let read = |reply: String| finish(read_reply(&mut wire(reply.as_bytes(), 1 << 16)));
+fn rejects_an_oversized_reply_from_its_header() {
+    let read = |reply: String| poll_once(read_reply(&mut scripted_wire(reply.as_bytes(), 1 << 16)));
     assert!(read("*1\r\n".repeat(MAX_DEPTH) + ":1\r\n").is_ok());
     assert!(matches!(read("*1\r\n".repeat(MAX_DEPTH + 1)), Err(WireError::TooDeep)));
     assert!(matches!(read(format!("${MAX_RESPONSE_BYTES}\r\n")), Err(WireError::TooLarge)));
@@ -50,6 +52,9 @@ fn an_oversized_reply_is_refused_before_it_arrives() {
 fn the_size_limit_covers_the_whole_reply() {
     let part = format!("${}\r\n{}\r\n", 1 << 20, "x".repeat(1 << 20));
     for reply in [format!("*99\r\n{}", part.repeat(16)), "+".repeat(MAX_RESPONSE_BYTES + 1)] {
-        assert!(matches!(finish(read_reply(&mut wire(reply.as_bytes(), 1 << 16))), Err(WireError::TooLarge)));
+        assert!(matches!(
+            poll_once(read_reply(&mut scripted_wire(reply.as_bytes(), 1 << 16))),
+            Err(WireError::TooLarge)
+        ));
     }
 }

@@ -1,0 +1,129 @@
+//! What our own two formats share: the fields of an event, each as strict as its type.
+
+use std::mem::size_of;
+use std::sync::Arc;
+use std::time::Duration;
+
+use super::cursor::ReadContext;
+use super::times;
+use crate::{Actor, Event, Kind, Value};
+
+/// The fields of an event in the order of the table's columns.
+pub(super) const FIELDS: [&str; 9] = ["index", "time", "process", "node", "type", "f", "key", "value", "error"];
+
+/// The name of a kind.
+pub(super) fn kind_name(kind: Kind) -> &'static str {
+    match kind {
+        Kind::Invoke => "invoke",
+        Kind::Ok => "ok",
+        Kind::Fail => "fail",
+        Kind::Info => "info",
+    }
+}
+
+/// The kind of that name.
+pub(super) fn parse_kind(name: &str) -> Option<Kind> {
+    [Kind::Invoke, Kind::Ok, Kind::Fail, Kind::Info].into_iter().find(|&kind| kind_name(kind) == name)
+}
+
+/// An event as it is being read.
+#[derive(Default)]
+pub(super) struct Fields {
+    index: Option<u64>,
+    time: Duration,
+    process: Option<Actor>,
+    node: Option<Arc<str>>,
+    kind: Option<Kind>,
+    f: Option<Arc<str>>,
+    key: Value,
+    value: Value,
+    error: Option<Arc<str>>,
+}
+
+impl Fields {
+    /// Notes that the field `name` holds `value`.
+    pub(super) fn set(&mut self, name: &str, value: Value) -> Result<(), String> {
+        match name {
+            "index" => {
+                self.index = Some(parse_u64(&value).ok_or_else(|| type_error(name, "a non-negative integer", &value))?)
+            }
+            "time" => {
+                self.time = parse_nanoseconds(&value)
+                    .ok_or_else(|| type_error(name, "a non-negative number of nanoseconds", &value))?;
+            }
+            "process" => {
+                self.process = Some(match value {
+                    Value::Text(name) => Actor::Other(name),
+                    number => Actor::Process(
+                        parse_u64(&number)
+                            .ok_or_else(|| type_error(name, "a non-negative integer or a name", &number))?,
+                    ),
+                });
+            }
+            "node" => self.node = optional_text(name, value)?,
+            "type" => {
+                let parsed_kind = value.as_text().and_then(parse_kind);
+                self.kind = Some(parsed_kind.ok_or_else(|| type_error(name, "invoke, ok, fail or info", &value))?);
+            }
+            "f" => {
+                let Value::Text(f) = value else { return Err(type_error(name, "a string", &value)) };
+                self.f = Some(f);
+            }
+            "key" => self.key = value,
+            "value" => self.value = value,
+            "error" => self.error = optional_text(name, value)?,
+            _ => return Err(format!("unknown field `{}`", crate::excerpt::truncate_for_display(name))),
+        }
+        Ok(())
+    }
+
+    /// The event, if nothing that it needs is missing.
+    pub(super) fn into_event(self, shared: &mut ReadContext) -> Result<Event, String> {
+        shared.charge_memory(size_of::<Event>())?;
+        let missing_error = |field: &str| format!("`{field}` is missing");
+        Ok(Event {
+            index: self.index.ok_or_else(|| missing_error("index"))?,
+            time: self.time,
+            process: self.process.ok_or_else(|| missing_error("process"))?,
+            node: self.node,
+            kind: self.kind.ok_or_else(|| missing_error("type"))?,
+            f: self.f.ok_or_else(|| missing_error("f"))?,
+            key: self.key,
+            value: self.value,
+            error: self.error,
+        })
+    }
+}
+
+fn type_error(field: &str, expected: &str, actual: &Value) -> String {
+    let actual = actual.to_string();
+    format!("`{field}` must be {expected}, found {}", crate::excerpt::truncate_for_display(&actual))
+}
+
+fn optional_text(field: &str, value: Value) -> Result<Option<Arc<str>>, String> {
+    match value {
+        Value::Nil => Ok(None),
+        Value::Text(text) => Ok(Some(text)),
+        other => Err(type_error(field, "a string or null", &other)),
+    }
+}
+
+/// A whole number from 0.
+pub(super) fn parse_u64(value: &Value) -> Option<u64> {
+    match value {
+        Value::Int(n) => u64::try_from(*n).ok(),
+        Value::Number(n) => u64::try_from(times::parse_integer(n)?).ok(),
+        _ => None,
+    }
+}
+
+fn parse_nanoseconds(value: &Value) -> Option<Duration> {
+    const NANOS_PER_SEC: u128 = 1_000_000_000;
+    let total_nanos: u128 = match value {
+        Value::Int(n) => u128::try_from(*n).ok()?,
+        Value::Number(n) => n.parse().ok()?,
+        _ => return None,
+    };
+    let subsec_nanos = u32::try_from(total_nanos % NANOS_PER_SEC).expect("less than a second");
+    Some(Duration::new(u64::try_from(total_nanos / NANOS_PER_SEC).ok()?, subsec_nanos))
+}

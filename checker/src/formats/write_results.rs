@@ -1,0 +1,261 @@
+//! What the answers of others mean: some tell only then what was written, some say `OK`, and some write a number as text.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use super::responses::{self, Response};
+use crate::{Actor, Event, Kind, Value};
+
+/// Operations whose value is what they are given.
+const OPS_WITH_ARGUMENT: [&str; 11] =
+    ["write", "cas", "add", "inc", "increment", "enqueue", "push", "put", "append", "set", "broadcast"];
+
+/// Returns whether `f` is an operation that stores its argument.
+pub(super) fn is_write(f: &str) -> bool {
+    OPS_WITH_ARGUMENT.contains(&f) || is_unconditional_write(f) || matches!(f, "claim" | "create" | "insert")
+}
+
+/// Returns whether `f` replaces a register's value regardless of its state.
+pub(super) fn is_unconditional_write(f: &str) -> bool {
+    matches!(f, "write" | "put" | "set" | "store" | "update")
+}
+
+/// Returns whether `f` deletes a key.
+pub(super) fn is_delete(f: &str) -> bool {
+    matches!(f, "delete" | "del" | "remove")
+}
+
+/// Returns the positions of the invocation and the completion of each `ok` write or delete that returned something other than its
+/// argument.
+fn find_write_responses(events: &[Event]) -> Vec<(usize, usize)> {
+    let (mut open, mut pairs) = (BTreeMap::new(), Vec::new());
+    for (position, event) in events.iter().enumerate().filter(|(_, event)| is_write(&event.f) || is_delete(&event.f)) {
+        let Some(process) = event.client() else { continue };
+        if event.kind == Kind::Invoke {
+            open.insert(process, position);
+        } else if let Some(invoke_index) = open.remove(&process).filter(|_| event.kind == Kind::Ok) {
+            let response = &event.value;
+            if !response.is_nil() && *response != events[invoke_index].value && response.as_refused().is_none() {
+                pairs.push((invoke_index, position));
+            }
+        }
+    }
+    pairs
+}
+
+/// Turns writes and deletes that returned an error into `info`, and normalizes the results of deletes: `true` if the key existed, and a
+/// refusal if it was absent. Returns a warning if an outcome changed.
+fn interpret_responses(events: &mut [Event]) -> Option<String> {
+    let pairs = find_write_responses(events);
+    if pairs.is_empty() {
+        return None;
+    }
+    let writes = |kind: Kind| events.iter().filter(move |event| event.kind == kind && is_write(&event.f));
+    // Some stores return the previous value, which can be any text.
+    let written: BTreeSet<Value> = writes(Kind::Invoke).map(|event| event.value.clone()).collect();
+    // A response that every write returns is the store's acknowledgment.
+    let common_ack = writes(Kind::Ok).next().map(|event| event.value.clone());
+    let common_ack = common_ack.filter(|common_ack| writes(Kind::Ok).all(|event| event.value == *common_ack));
+    // If writes return `true` or an exit code, so do deletes, and their results say nothing about the key.
+    let is_generic = |response: &Value| {
+        let mut write_events =
+            pairs.iter().map(|(_, position)| &events[*position]).filter(|event| is_unconditional_write(&event.f));
+        write_events.any(|event| event.value == *response)
+    };
+    let (has_flags, has_exit_codes) = (is_generic(&Value::Bool(true)), is_generic(&Value::Int(0)));
+    let mut first_doubtful = None;
+    for (invoke_index, position) in pairs {
+        let (argument, event) = (events[invoke_index].value.clone(), &mut events[position]);
+        let response = &event.value;
+        let mut is_doubtful = match responses::classify(response) {
+            Response::Success => &*event.f == "cas" && *response == Value::Int(0),
+            Response::Error => !(&*event.f == "cas" && *response == Value::Bool(false)),
+            // An append may return the whole string.
+            Response::Unrecognized => common_ack.as_ref() != Some(response) && &*event.f != "append",
+        } && (matches!(response, Value::Bool(_) | Value::Int(_)) || !written.contains(response));
+        if is_delete(&event.f) {
+            let existed = match response {
+                Value::Bool(_) if has_flags => None,
+                Value::Int(code) if has_exit_codes => {
+                    is_doubtful = *code != 0;
+                    None
+                }
+                _ => responses::key_existed(response),
+            };
+            if existed.is_some() || !is_doubtful {
+                // Only a register's delete has no argument. The result of a set's `remove` is not checked.
+                event.value = match existed.filter(|_| argument.is_nil() || &*event.f != "remove") {
+                    Some(true) => Value::Bool(true),
+                    Some(false) => Value::refused(Value::Nil),
+                    None => argument,
+                };
+                continue;
+            }
+        } else if argument.is_nil() && !responses::is_error_message(response) {
+            continue;
+        }
+        if is_doubtful {
+            let text = response.to_string();
+            first_doubtful =
+                first_doubtful.or_else(|| Some((event.index, crate::excerpt::truncate_for_display(&text))));
+            (event.kind, event.value) = (Kind::Info, argument);
+            event.error.get_or_insert_with(|| text.into());
+        }
+    }
+    first_doubtful.map(|(index, text)| {
+        format!(
+            "event {index} returned {text}, which is not an acknowledgment, so the outcome of such operations is \
+             treated as unknown (`info`)"
+        )
+    })
+}
+
+/// Gives an invocation without a value the one with which it was answered, as Knossos does: some clients learn only then
+/// what they wrote. One that has a value keeps it, and so does a transaction that only writes and was answered with nothing.
+/// Returns what was assumed.
+pub(super) fn reconcile_values(events: &mut [Event]) -> Vec<String> {
+    let doubtful_warning = interpret_responses(events);
+    let (mut open, mut backfilled, mut ignored_response) = (BTreeMap::new(), None, None);
+    for position in 0..events.len() {
+        let event = &events[position];
+        let Actor::Process(process) = event.process else { continue };
+        let is_txn = &*event.f == "txn";
+        if event.kind == Kind::Invoke {
+            if is_txn || OPS_WITH_ARGUMENT.contains(&&*event.f) {
+                open.insert(process, position);
+            }
+            continue;
+        }
+        let Some(invoke_index) = open.remove(&process).filter(|_| event.kind == Kind::Ok) else { continue };
+        let (argument, response) = (&events[invoke_index].value, &event.value);
+        if is_txn {
+            if response.is_nil() && only_writes(argument) {
+                events[position].value = argument.clone();
+            }
+        } else if &*event.f == "cas" && *response == Value::Bool(false) {
+            // it was not the expected value, so nothing was set
+            (events[position].kind, events[position].value) = (Kind::Fail, argument.clone());
+        } else if response.is_nil() || response == argument || response.as_refused().is_some() {
+        } else if argument.is_nil() {
+            backfilled = backfilled.or(Some(event.index));
+            events[invoke_index].value = response.clone();
+        } else if !has_different_key(argument, response) && !is_increment_result(argument, response) {
+            ignored_response = ignored_response.or_else(|| Some((event.index, response.to_string())));
+            events[position].value = argument.clone();
+        }
+    }
+    let backfilled = backfilled.map(|position| {
+        let detail = "completed with a different value than it was invoked with";
+        format!("event {position} (and possibly others) {detail}; using the completion's value for both")
+    });
+    let ignored_response = ignored_response.map(|(position, response)| {
+        let response = crate::excerpt::truncate_for_display(&response);
+        format!(
+            "event {position} (and possibly others) returned {response} for a write; treating it as an \
+             acknowledgment, not as the written value"
+        )
+    });
+    doubtful_warning.into_iter().chain(backfilled).chain(ignored_response).collect()
+}
+
+fn only_writes(steps: &Value) -> bool {
+    let is_write = |step: &Value| matches!(step.as_list(), Some([f, _, _]) if matches!(f.as_text(), Some("w" | "append" | "write")));
+    steps.as_list().is_some_and(|steps| steps.iter().all(is_write))
+}
+
+/// Whether both are tuples, of which the answer names another key: that is no word for `done`.
+fn has_different_key(argument: &Value, response: &Value) -> bool {
+    matches!((argument.as_list(), response.as_list()), (Some([key, _]), Some([other, _])) if key != other)
+}
+
+/// Whether the answer is the pair of a key that was asked to grow and its new number.
+fn is_increment_result(argument: &Value, response: &Value) -> bool {
+    matches!(response.as_list(), Some([key, Value::Int(_)]) if key == argument)
+}
+
+/// As many items of a list are looked at to learn what all are.
+const SAMPLE_SIZE: usize = 4;
+
+/// Makes one value of a number and its digits as text, where one is only ever given and the other only ever answered: some
+/// clients and spreadsheets write one, some the other. Says so.
+pub(super) fn unify_quoted_numbers(events: &mut [Event]) -> Option<String> {
+    let is_client_event = |event: &&Event| matches!(event.process, Actor::Process(_));
+    if !events.iter().filter(is_client_event).any(|event| contains_quoted_integer(&event.value)) {
+        return None;
+    }
+    let mut in_requests = IntegerForms::default();
+    let mut in_responses = IntegerForms::default();
+    for event in events.iter().filter(is_client_event) {
+        match event.kind {
+            Kind::Invoke => in_requests.record(&event.value),
+            Kind::Ok if !OPS_WITH_ARGUMENT.contains(&&*event.f) => in_responses.record(&event.value),
+            Kind::Ok | Kind::Fail | Kind::Info => {}
+        }
+    }
+    let first_common = |a: &BTreeSet<i64>, b: &BTreeSet<i64>| a.intersection(b).next().copied();
+    let to_numbers = first_common(&in_responses.texts, &in_requests.numbers).filter(|_| in_requests.texts.is_empty());
+    let only_numbers = in_requests.numbers.is_empty() && in_responses.texts.is_empty();
+    let example =
+        to_numbers.or_else(|| first_common(&in_responses.numbers, &in_requests.texts).filter(|_| only_numbers))?;
+    for event in events.iter_mut().filter(|event| event.kind == Kind::Ok && matches!(event.process, Actor::Process(_)))
+    {
+        event.value = convert_integers(&event.value, to_numbers.is_some());
+    }
+    Some(format!(
+        "treating `{example}` and `\"{example}\"` as the same value, because writes use one form and reads use the other"
+    ))
+}
+
+/// The whole numbers among some values, by how they are written.
+#[derive(Default)]
+struct IntegerForms {
+    numbers: BTreeSet<i64>,
+    texts: BTreeSet<i64>,
+}
+
+impl IntegerForms {
+    fn record(&mut self, value: &Value) {
+        match value {
+            Value::Int(n) => drop(self.numbers.insert(*n)),
+            Value::Text(text) => drop(parse_canonical_int(text).map(|n| self.texts.insert(n))),
+            Value::List(items) => items.iter().for_each(|item| self.record(item)),
+            Value::Map(entries) => entries.values().for_each(|item| self.record(item)),
+            Value::Nil | Value::Bool(_) | Value::Number(_) => {}
+        }
+    }
+}
+
+/// Whether this is a whole number as text.
+pub(super) fn is_quoted_integer(value: &Value) -> bool {
+    value.as_text().and_then(parse_canonical_int).is_some()
+}
+
+fn contains_quoted_integer(value: &Value) -> bool {
+    match value {
+        Value::Text(text) => parse_canonical_int(text).is_some(),
+        Value::List(items) => items.iter().take(SAMPLE_SIZE).any(contains_quoted_integer),
+        Value::Map(entries) => entries.values().take(SAMPLE_SIZE).any(contains_quoted_integer),
+        Value::Nil | Value::Bool(_) | Value::Number(_) | Value::Int(_) => false,
+    }
+}
+
+/// The number that reads back as `text`.
+fn parse_canonical_int(text: &str) -> Option<i64> {
+    if !text.starts_with(|first: char| first.is_ascii_digit() || first == '-') {
+        return None;
+    }
+    text.parse().ok().filter(|n: &i64| n.to_string() == text)
+}
+
+/// The value with whole numbers in it as numbers, or else as text.
+pub(super) fn convert_integers(value: &Value, to_numbers: bool) -> Value {
+    match value {
+        Value::Text(text) if to_numbers => parse_canonical_int(text).map_or_else(|| value.clone(), Value::Int),
+        Value::Int(n) if !to_numbers => Value::Text(Arc::from(n.to_string())),
+        Value::List(items) => Value::list(items.iter().map(|item| convert_integers(item, to_numbers))),
+        Value::Map(entries) => {
+            Value::map(entries.iter().map(|(key, value)| (key.clone(), convert_integers(value, to_numbers))))
+        }
+        _ => value.clone(),
+    }
+}

@@ -1,0 +1,94 @@
+//! Hand-drawn histories for tests: one event a line, as in `3@n1 ok read x=[1 2]`.
+//!
+//! A line is `process[@node] kind f [key=]value`; a value is `nil`, a number, a word, `[a b]` or `{k v}`. The time of an
+//! event is its place in milliseconds; `~` as the process is the nemesis.
+
+use std::time::Duration;
+
+use crate::{Actor, Checker, Event, History, Kind, Value, Verdict};
+
+/// The history of these lines; empty lines are skipped.
+pub(crate) fn parse_history(lines: &str) -> History {
+    let lines = lines.lines().map(str::trim).filter(|line| !line.is_empty());
+    History { events: lines.enumerate().map(|(position, line)| parse_event(position, line)).collect() }
+}
+
+/// The lines of operations on registers that are done at once. Each word is one: process, `r`, `w` or `c` (read, write,
+/// create), key, value (0 is nil).
+pub(crate) fn expand_register_ops(shorthand: &str) -> String {
+    let line = |token: &str| {
+        let (process, op_code, key, value) = (&token[..1], &token[1..2], &token[2..3], token[3..].replace('0', "nil"));
+        let f = match op_code {
+            "r" => "read",
+            "w" => "write",
+            "c" => "create",
+            _ => panic!("unknown operation: {token}"),
+        };
+        format!("{process} invoke {f} {key}={value}\n{process} ok {f} {key}={value}\n")
+    };
+    shorthand.split(' ').map(line).collect()
+}
+
+/// The verdict in one word, or the anomalies, on a hand-drawn history.
+pub(crate) fn anomalies(checker: &dyn Checker, lines: &str) -> String {
+    match checker.check(&parse_history(lines)) {
+        Verdict::Valid { vacuous: None } => "valid".to_owned(),
+        Verdict::Valid { vacuous: Some(_) } => "vacuous".to_owned(),
+        Verdict::Unknown(_) => "unknown".to_owned(),
+        Verdict::Invalid(evidence) => evidence.iter().map(|item| item.anomaly.as_str()).collect::<Vec<_>>().join(" "),
+    }
+}
+
+fn parse_event(position: usize, line: &str) -> Event {
+    let mut tokens = line.splitn(4, ' ');
+    let mut next = || tokens.next().unwrap_or("nil");
+    let (actor, kind, f, rest) = (next(), next(), next(), next());
+    let (process, node) = actor.split_once('@').map_or((actor, None), |(process, node)| (process, Some(node.into())));
+    let (key, value) = rest.split_once('=').unwrap_or(("nil", rest));
+    Event {
+        index: position as u64,
+        time: Duration::from_millis(position as u64),
+        process: process.parse().map_or(Actor::Other("nemesis".into()), Actor::Process),
+        node,
+        kind: match kind {
+            "invoke" => Kind::Invoke,
+            "ok" => Kind::Ok,
+            "fail" => Kind::Fail,
+            "info" => Kind::Info,
+            _ => panic!("unknown event type: {line}"),
+        },
+        f: f.into(),
+        key: parse_value(key),
+        value: parse_value(value),
+        error: None,
+    }
+}
+
+fn parse_value(text: &str) -> Value {
+    let spaced = ["[", "]", "{", "}"]
+        .iter()
+        .fold(text.to_owned(), |text, bracket| text.replace(bracket, &format!(" {bracket} ")));
+    let tokens: Vec<&str> = spaced.split_whitespace().collect();
+    let mut position = 0;
+    parse_tokens(&tokens, &mut position)
+}
+
+fn parse_tokens(tokens: &[&str], position: &mut usize) -> Value {
+    let token = tokens.get(*position).copied().unwrap_or("nil");
+    *position += 1;
+    match token {
+        "[" => Value::list(parse_until(tokens, position, "]")),
+        "{" => Value::map(parse_until(tokens, position, "}").chunks(2).map(|pair| (pair[0].clone(), pair[1].clone()))),
+        "nil" => Value::Nil,
+        token => token.parse().map_or_else(|_| Value::text(token), Value::Int),
+    }
+}
+
+fn parse_until(tokens: &[&str], position: &mut usize, closing_bracket: &str) -> Vec<Value> {
+    let mut items = Vec::new();
+    while tokens.get(*position).is_some_and(|token| *token != closing_bracket) {
+        items.push(parse_tokens(tokens, position));
+    }
+    *position += 1;
+    items
+}

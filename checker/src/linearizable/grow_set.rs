@@ -1,0 +1,121 @@
+//! The near-linear engine for sets that only grow and whose elements are added once: the reads tell the order.
+//!
+//! The sets that were read have to be a chain, each a part of the next. An element's addition lies between the last read
+//! without it and the first one with it, so that calls fall into slots, of which the order is forced and inside of which
+//! nothing is: additions of what the smallest set holds, reads of it, additions of what the next one holds more, and so
+//! on, at last those that no read shows. A legal order exists iff no call of a later slot returned before one of an earlier
+//! slot was invoked (two slots that are in order pairwise are so altogether: Gibbons & Korach 1997, section 4, of clusters).
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use hashbrown::HashMap;
+
+use super::{Call, Decision};
+use crate::Value;
+use crate::hash::BuildWordHasher;
+use crate::models::set::SetOp;
+
+type SetCall = Call<SetOp, Option<Arc<BTreeSet<Value>>>>;
+
+/// A read by its position, with the elements that it showed.
+type Read<'c> = (usize, &'c BTreeSet<Value>);
+
+/// Slots with their calls, in order.
+type Slots = Vec<(usize, usize)>;
+
+/// Decides, if every element is added once.
+pub(crate) fn decide(calls: &[SetCall]) -> Option<Decision> {
+    let mut adds: HashMap<&Value, usize, BuildWordHasher> = HashMap::default();
+    let mut reads: Vec<Read<'_>> = Vec::new();
+    for (position, call) in calls.iter().enumerate() {
+        match (&call.op, &call.ret_value) {
+            (SetOp::Add(element), _) if adds.insert(element, position).is_some() => return None,
+            (SetOp::Read, Some(Some(elements))) => reads.push((position, elements)),
+            (SetOp::Read, Some(None)) => return Some(Decision::violation("duplicated", [position])),
+            _ => {}
+        }
+    }
+    crate::sort::by_key(&mut reads, |(position, elements)| (elements.len(), *position));
+    let with_adds = |positions: Vec<usize>| {
+        let observed_elements = positions
+            .iter()
+            .filter_map(|&position| calls[position].ret_value.as_ref()?.as_ref())
+            .flat_map(|set| set.iter());
+        let add_positions: Vec<usize> = observed_elements.filter_map(|element| adds.get(element).copied()).collect();
+        positions.into_iter().chain(add_positions)
+    };
+    let slots = match assign_slots(calls, &adds, &reads) {
+        Ok(slots) => slots,
+        Err((anomaly, calls)) => return Some(Decision::violation(anomaly, with_adds(calls))),
+    };
+    Some(match find_order_violation(calls, &slots) {
+        None => Decision::Linearizable,
+        Some((first, second)) => {
+            // of two additions a read has to tell which came first
+            let first_observing_read = |position: usize| match &calls[position].op {
+                SetOp::Add(element) => reads.iter().find(|(_, elements)| elements.contains(element)).map(|read| read.0),
+                SetOp::Read | SetOp::Remove(_) => None,
+            };
+            let ordering_read = if calls[second].op == SetOp::Read { None } else { first_observing_read(first) };
+            Decision::violation(
+                "stale-read",
+                with_adds([Some(first), Some(second), ordering_read].into_iter().flatten().collect()),
+            )
+        }
+    })
+}
+
+/// The slot of each call that has one; an `Err` names calls that already contradict each other.
+fn assign_slots<'c>(
+    calls: &[SetCall],
+    adds: &HashMap<&'c Value, usize, BuildWordHasher>,
+    reads: &[Read<'c>],
+) -> Result<Slots, (&'static str, Vec<usize>)> {
+    let mut slots = Vec::with_capacity(calls.len());
+    let mut seen = vec![false; calls.len()];
+    let empty = BTreeSet::new();
+    let (mut slot, mut previous_read) = (0, (None, &empty));
+    for &(position, elements) in reads {
+        if elements.len() > previous_read.1.len() || previous_read.0.is_none() {
+            slot += 2;
+            if !previous_read.1.is_subset(elements) {
+                return Err(("incomparable-reads", previous_read.0.into_iter().chain([position]).collect()));
+            }
+            for element in elements.difference(previous_read.1) {
+                let Some(&add) = adds.get(element) else { return Err(("never-added", vec![position])) };
+                seen[add] = true;
+                slots.push((slot - 1, add));
+            }
+            previous_read = (Some(position), elements);
+        } else if elements != previous_read.1 {
+            return Err(("incomparable-reads", previous_read.0.into_iter().chain([position]).collect()));
+        }
+        slots.push((slot, position));
+    }
+    let unobserved_adds = adds.values().copied().filter(|&add| !seen[add] && !calls[add].is_pending());
+    slots.extend(unobserved_adds.map(|add| (slot + 1, add)));
+    slots.sort_unstable();
+    Ok(slots)
+}
+
+/// Two calls, of which the one that has to come first was invoked after the other had returned.
+fn find_order_violation(calls: &[SetCall], slots: &[(usize, usize)]) -> Option<(usize, usize)> {
+    let mut first: Option<usize> = None;
+    for slot in slots.chunk_by(|a, b| a.0 == b.0) {
+        let second = slot
+            .iter()
+            .map(|(_, position)| *position)
+            .min_by_key(|&position| (calls[position].ret, position))
+            .expect("no chunk is empty");
+        if let Some(first) = first.filter(|&first| calls[second].ret < calls[first].call) {
+            return Some((first, second));
+        }
+        first = slot
+            .iter()
+            .map(|(_, position)| *position)
+            .chain(first)
+            .max_by_key(|&position| (calls[position].call, position));
+    }
+    None
+}

@@ -1,0 +1,159 @@
+//! What became of each message: whether it was polled though it never took effect, is at two places, or is gone.
+
+use crate::{Evidence, Kind};
+
+use super::Findings;
+use super::offsets::{LogEntry, OffsetIndex, describe, message_ids};
+use super::traffic::Traffic;
+
+/// Messages that were polled and should not have been.
+pub(super) fn check_invalid_polls(traffic: &Traffic<'_>, findings: &mut Findings) {
+    for message in message_ids(traffic) {
+        let record = &traffic.messages[message as usize];
+        let (log, value) = (traffic.log(message), record.value);
+        let index_of = |txn: u32| traffic.index(txn);
+        let has_failed = |txn: &u32| traffic.txns[*txn as usize].outcome == Kind::Fail;
+        match (record.senders.first(), record.first_poll, record.first_ok_poll) {
+            (None, Some(poll), _) => findings.add("garbage-read", log, || Evidence {
+                summary: format!("#{} polled {value} from {log}, but that message was never sent", index_of(poll)),
+                operations: vec![index_of(poll)],
+                ..Evidence::default()
+            }),
+            (Some(&sender), _, Some(poll)) if record.senders.iter().all(has_failed) => findings.add("G1a", log, || {
+                let (sender, poll) = (index_of(sender), index_of(poll));
+                Evidence {
+                    summary: format!("#{poll} polled {value} from {log}, but #{sender}, which sent it, failed"),
+                    operations: vec![sender, poll],
+                    culprit: Some(poll),
+                    ..Evidence::default()
+                }
+            }),
+            _ => {}
+        }
+    }
+    for (txn_id, txn) in (0..).zip(&traffic.txns) {
+        // sent once, so that nobody else's message is taken for its own
+        let is_sent_by_txn = |message: u32| traffic.messages[message as usize].senders == [txn_id];
+        if let Some(self_poll) = txn.polls.iter().find(|polled| is_sent_by_txn(polled.message)) {
+            let (log, value, index) = (traffic.log(self_poll.message), traffic.value(self_poll.message), txn.index);
+            findings.add("precommitted-read", log, || Evidence {
+                summary: format!("#{index} polled its own message {value} from {log} before the message was committed"),
+                operations: vec![index],
+                ..Evidence::default()
+            });
+        }
+    }
+}
+
+/// Offsets that hold two messages, and messages at two offsets.
+pub(super) fn check_offsets(traffic: &Traffic<'_>, offsets: &OffsetIndex, findings: &mut Findings) {
+    let build_evidence = |summary: String, left: LogEntry, right: LogEntry| Evidence {
+        summary,
+        operations: vec![traffic.index(left.reported_by), traffic.index(right.reported_by)],
+        steps: vec![describe(traffic, left), describe(traffic, right)],
+        ..Evidence::default()
+    };
+    for pair in offsets.entries.windows(2).filter(|pair| (pair[0].key, pair[0].offset) == (pair[1].key, pair[1].offset))
+    {
+        let (log, offset) = (traffic.log(pair[0].message), pair[0].offset);
+        let (left, right) = (traffic.value(pair[0].message), traffic.value(pair[1].message));
+        let summary = || format!("offset {offset} of {log} contains both {left} and {right}");
+        findings.add("inconsistent-offsets", log, || build_evidence(summary(), pair[0], pair[1]));
+    }
+    for message in message_ids(traffic).filter(|message| traffic.messages[*message as usize].senders.len() == 1) {
+        let Some((first, last)) = offsets.first_and_last(message).filter(|(first, last)| first != last) else {
+            continue;
+        };
+        let (log, value) = (traffic.log(message), traffic.value(message));
+        let summary =
+            || format!("{value} was sent once but appears in {log} at offsets {} and {}", first.offset, last.offset);
+        findings.add("duplicate", log, || build_evidence(summary(), first, last));
+    }
+}
+
+/// Messages that surely took effect and that no answered poll shows.
+pub(super) fn check_missing_messages(traffic: &Traffic<'_>, offsets: &OffsetIndex, findings: &mut Findings) {
+    let highest_polled = highest_polled_entries(traffic, offsets);
+    for message in message_ids(traffic) {
+        let record = &traffic.messages[message as usize];
+        if record.first_ok_poll.is_some() {
+            continue;
+        }
+        let Some(&sender) = record.senders.iter().find(|sender| traffic.txns[**sender as usize].is_committed) else {
+            continue;
+        };
+        let later_polled = highest_polled[record.key as usize].filter(|later_entry| {
+            offsets.first_and_last(message).is_some_and(|(_, last)| last.offset <= later_entry.offset)
+        });
+        match later_polled {
+            Some(later_entry) => {
+                findings.add("lost-write", traffic.log(message), || {
+                    lost_write_evidence(traffic, offsets, message, sender, later_entry)
+                });
+            }
+            None if traffic.txns[sender as usize].outcome == Kind::Ok => {
+                findings.add("unseen", traffic.log(message), || unseen_evidence(traffic, message, sender));
+            }
+            None => {}
+        }
+    }
+}
+
+/// The highest place of each log that an answered poll surely reached. A message at two offsets was polled at the lower.
+fn highest_polled_entries(traffic: &Traffic<'_>, offsets: &OffsetIndex) -> Vec<Option<LogEntry>> {
+    let mut highest: Vec<Option<LogEntry>> = vec![None; traffic.keys.len()];
+    for message in message_ids(traffic) {
+        let Some(seen_by) = traffic.messages[message as usize].first_ok_poll else { continue };
+        let Some((first, _)) = offsets.first_and_last(message) else { continue };
+        let current = &mut highest[first.key as usize];
+        if current.is_none_or(|current| current.offset < first.offset) {
+            *current = Some(LogEntry { reported_by: seen_by, ..first });
+        }
+    }
+    highest
+}
+
+fn lost_write_evidence(
+    traffic: &Traffic<'_>,
+    offsets: &OffsetIndex,
+    message: u32,
+    sender: u32,
+    later_entry: LogEntry,
+) -> Evidence {
+    let (log, value, sent_by) = (traffic.log(message), traffic.value(message), traffic.index(sender));
+    let mut operations = vec![sent_by, traffic.index(later_entry.reported_by)];
+    let mut steps = Vec::new();
+    let txn = &traffic.txns[sender as usize];
+    if let Some((_, entry)) = offsets.first_and_last(message) {
+        operations.push(traffic.index(entry.reported_by));
+        steps.push(describe(traffic, entry));
+    }
+    if txn.outcome == Kind::Ok {
+        steps.push(format!("#{sent_by} sent {value} and was acknowledged, so it took effect"));
+    } else if let Some(poller) = traffic.find_poller(txn).map(|poller| traffic.index(poller)) {
+        operations.push(poller);
+        steps.push(format!(
+            "#{sent_by} was not acknowledged, but #{poller} polled another of its messages, so it took effect"
+        ));
+    }
+    steps.push(describe(traffic, later_entry));
+    steps.push(format!("no successful poll returned {value}"));
+    Evidence {
+        summary: format!(
+            "#{sent_by} sent {value} to {log}, but no poll returned it, although #{} polled a later message",
+            traffic.index(later_entry.reported_by)
+        ),
+        operations,
+        steps,
+        ..Evidence::default()
+    }
+}
+
+fn unseen_evidence(traffic: &Traffic<'_>, message: u32, sender: u32) -> Evidence {
+    let (log, value, sender) = (traffic.log(message), traffic.value(message), traffic.index(sender));
+    Evidence {
+        summary: format!("#{sender} sent {value} to {log} and was acknowledged, but no poll ever returned it"),
+        operations: vec![sender],
+        ..Evidence::default()
+    }
+}

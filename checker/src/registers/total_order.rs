@@ -1,0 +1,237 @@
+//! One order of all accesses that explains every read, for long histories whose written values are distinct.
+//!
+//! No other write of its key comes between a read and the write that it saw. So what is known to precede one of the two precedes
+//! both, and what is known to follow one follows both (Gibbons & Korach, SIAM J. Comput. 1997, section 4.1, for linearizability). What
+//! follows from that until nothing more does either makes a cycle, or leaves few choices: then an order close to real time is tried,
+//! in which no value is overwritten that somebody has yet to read.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BinaryHeap};
+
+use super::access::Access;
+use super::past::{CausalOrder, CheckError};
+use crate::Value;
+use crate::limits::Budget;
+
+/// What a dependency takes while the graph is built.
+const EDGE_BYTES: usize = 48;
+
+/// Two accesses of which the first comes earlier.
+type Precedence = (usize, usize);
+
+/// What reads show of the order of accesses, besides that of processes; an `Err` if no order keeps it.
+pub(super) fn infer_dependencies(
+    order: &mut CausalOrder<'_, '_>,
+    budget: &Budget,
+) -> Result<Vec<Precedence>, CheckError> {
+    order.check_causal_patterns(budget)?;
+    let mut edges: Vec<Precedence> = Vec::new();
+    loop {
+        let mut new_edges = Vec::new();
+        for read in (0..order.accesses.len()).filter(|at| order.accesses[*at].observed().is_some()) {
+            budget.check_deadline()?;
+            let source = order.source[read];
+            // a read of the initial value comes before every write, which `later` says
+            if let Some(source) = source {
+                let earlier = order.latest_visible_writes(&order.clocks, read).filter(|write| *write != source);
+                new_edges.extend(
+                    earlier
+                        .map(|write| (write, source))
+                        .filter(|(write, source)| !order.happens_before(*write, *source)),
+                );
+            }
+            new_edges.extend(
+                order
+                    .first_writes_after(source, read)
+                    .map(|write| (read, write))
+                    .filter(|(a, b)| !order.happens_before(*a, *b)),
+            );
+        }
+        if new_edges.is_empty() {
+            return Ok(edges);
+        }
+        new_edges.sort_unstable();
+        new_edges.dedup();
+        edges.extend(new_edges);
+        let cause =
+            budget.out_of_time().or_else(|| budget.out_of_memory(edges.len() * EDGE_BYTES + order.memory_bytes(1)));
+        if let Some(cause) = cause {
+            return Err(CheckError::Unknown(cause));
+        }
+        if !order.compute_clocks(&edges, budget)? {
+            let cycle = order.find_cycle("not-sequential", &edges);
+            return Err(CheckError::Violation(cycle.expect("an operation that precedes itself is on a cycle")));
+        }
+    }
+}
+
+/// Whether an order that keeps these dependencies and is close to that of `time_of` explains every read.
+pub(super) fn greedy_order_is_valid(
+    order: &CausalOrder<'_, '_>,
+    initial: &Value,
+    edges: &[Precedence],
+    time_of: impl Fn(usize) -> u64,
+) -> bool {
+    let count = order.accesses.len();
+    let mut key_ids = BTreeMap::new();
+    let keys: Vec<usize> = order
+        .accesses
+        .iter()
+        .map(|access| {
+            let next_id = key_ids.len();
+            *key_ids.entry(access.key).or_insert(next_id)
+        })
+        .collect();
+    // a version has the number of its write; the initial ones come after all
+    let version_read_by =
+        |at: usize| order.accesses[at].observed().map(|_| order.source[at].unwrap_or(count + keys[at]));
+    let mut remaining_readers = vec![0_usize; count + key_ids.len()];
+    (0..count).filter_map(version_read_by).for_each(|version_read_by| remaining_readers[version_read_by] += 1);
+    let mut current_versions: Vec<usize> = (count..count + key_ids.len()).collect();
+    let mut blocked: Vec<Vec<usize>> = vec![Vec::new(); key_ids.len()];
+
+    let graph = order.graph(edges).build();
+    let successors = |at: usize| {
+        let at = u32::try_from(at).expect("accesses are counted in 32 bits");
+        graph.outgoing(at).iter().map(|(next_id, _)| *next_id as usize)
+    };
+    let mut in_degree = vec![0_u32; count];
+    (0..count).flat_map(successors).for_each(|next_id| in_degree[next_id] += 1);
+    // a read changes nothing, so that later is never better
+    let priority =
+        |at: usize| Reverse((if order.accesses[at].written_value().is_some() { 1 + time_of(at) } else { 0 }, at));
+    let mut ready: BinaryHeap<_> = (0..count).filter(|at| in_degree[*at] == 0).map(priority).collect();
+    let mut scheduled_count = 0;
+    while let Some(Reverse((_, at))) = ready.pop() {
+        let (key, read_version) = (keys[at], version_read_by(at));
+        // an unanswered compare-and-set tells not what it saw, but took effect
+        let current_value =
+            order.accesses.get(current_versions[key]).and_then(Access::written_value).unwrap_or(initial);
+        if read_version.is_some_and(|read_version| read_version != current_versions[key])
+            || !order.accesses[at].is_legal_in(current_value)
+        {
+            return false;
+        }
+        let is_write = order.accesses[at].written_value().is_some();
+        if is_write && remaining_readers[current_versions[key]] > usize::from(read_version.is_some()) {
+            blocked[key].push(at);
+            continue;
+        }
+        if let Some(read_version) = read_version {
+            remaining_readers[read_version] -= 1;
+        }
+        if is_write {
+            current_versions[key] = at;
+        }
+        // of those that wait one may read the version itself before it writes
+        if remaining_readers[current_versions[key]] <= 1 {
+            ready.extend(blocked[key].drain(..).map(priority));
+        }
+        scheduled_count += 1;
+        for next_id in successors(at) {
+            in_degree[next_id] -= 1;
+            if in_degree[next_id] == 0 {
+                ready.push(priority(next_id));
+            }
+        }
+    }
+    scheduled_count == count
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::history::random::{self, SplitMix};
+    use crate::limits::Limits;
+    use crate::registers::past::decode_with_sources;
+    use crate::registers::sequential::Sequential;
+    use crate::{Actor, Checker, Event, History, Kind, Verdict};
+
+    /// What is decided; `None` where it stays open.
+    fn decide(history: &History) -> Option<bool> {
+        let budget = Budget::start(Limits::default());
+        let (accesses, source) = decode_with_sources(history, &Value::Nil, &budget).ok()?;
+        let mut order = CausalOrder::new(&accesses, source);
+        match infer_dependencies(&mut order, &budget) {
+            Ok(edges) => greedy_order_is_valid(&order, &Value::Nil, &edges, |at| accesses[at].index).then_some(true),
+            Err(CheckError::Violation(_)) => Some(false),
+            Err(CheckError::Unknown(cause)) => panic!("{cause}"),
+        }
+    }
+
+    #[test]
+    fn agrees_with_the_search_on_random_histories() {
+        let (mut counts, mut undecided) = ([0_u64; 2], 0_u64);
+        for seed in 0..random::history_count() {
+            let history = random::register_history(seed);
+            let Some(is_valid) = decide(&history) else {
+                undecided += 1;
+                continue;
+            };
+            let search_verdict = Sequential::default().check(&history);
+            let describe_all = || {
+                let (accesses, _) =
+                    decode_with_sources(&history, &Value::Nil, &Budget::start(Limits::default())).unwrap();
+                accesses.iter().map(Access::describe).collect::<Vec<_>>().join("\n")
+            };
+            assert_eq!(is_valid, !search_verdict.is_invalid(), "seed {seed}: {search_verdict:?}\n{}", describe_all());
+            counts[usize::from(is_valid)] += 1;
+        }
+        println!("(violated, satisfied): {counts:?}, undecided: {undecided}");
+        assert!(random::history_count() < 20_000 || counts.iter().all(|count| *count > 0));
+    }
+
+    fn push_operation(history: &mut History, client: usize, f: &str, key: &str, value: &Value) {
+        for kind in [Kind::Invoke, Kind::Ok] {
+            history.events.push(Event {
+                index: history.events.len() as u64,
+                time: std::time::Duration::ZERO,
+                process: Actor::Process(client as u64),
+                node: None,
+                kind,
+                f: f.into(),
+                key: Value::text(key),
+                value: if kind == Kind::Invoke && f == "read" { Value::Nil } else { value.clone() },
+                error: None,
+            });
+        }
+    }
+
+    /// A store that orders all writes, each of which waits until its replica has it, and answers reads from replicas that lag.
+    fn lagging_replica_history(seed: u64, clients: usize, keys: usize, operations: i64) -> History {
+        let rng = &mut SplitMix(seed);
+        let mut random_below = |n: usize| usize::try_from(rng.below(n as u64)).unwrap();
+        let mut log: Vec<(usize, Value)> = Vec::new();
+        let (mut applied, mut states) = (vec![0; clients], vec![vec![Value::Nil; keys]; clients]);
+        let mut history = History::default();
+        for op_number in 0..operations {
+            let (client, key, is_write) = (random_below(clients), random_below(keys), random_below(2) == 0);
+            if is_write {
+                log.push((key, Value::Int(op_number)));
+            }
+            let lag = log.len() - applied[client];
+            let target = if is_write { log.len() } else { applied[client] + random_below(lag + 1) };
+            for (key, value) in &log[applied[client]..target] {
+                states[client][*key] = value.clone();
+            }
+            applied[client] = target;
+            let f = if is_write { "write" } else { "read" };
+            push_operation(&mut history, client, f, &format!("k{key}"), &states[client][key]);
+        }
+        history
+    }
+
+    #[test]
+    fn accepts_lagging_replicas_and_rejects_store_buffering() {
+        for (seed, (clients, keys)) in (0..).zip([(3, 1), (5, 3), (10, 20), (20, 2)]) {
+            let mut history = lagging_replica_history(seed, clients, keys, 2_000);
+            let check = |history: &History| Sequential::default().check(history);
+            assert_eq!(check(&history), Verdict::VALID, "{clients} clients, {keys} keys");
+            for (client, [write_key, read_key]) in [["x", "y"], ["y", "x"]].into_iter().enumerate() {
+                push_operation(&mut history, client, "write", write_key, &Value::Int(1));
+                push_operation(&mut history, client, "read", read_key, &Value::Nil);
+            }
+            assert!(check(&history).is_invalid(), "{clients} clients, {keys} keys");
+        }
+    }
+}

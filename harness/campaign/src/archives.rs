@@ -1,0 +1,120 @@
+//! The campaigns that were in a folder before the present one: nothing that was found is removed unless somebody removes it.
+//!
+//! `FOLDER/earlier/0007-2026-12-23` is the seventh that was there, which ended on that day.
+
+use std::fs;
+use std::io::{self, ErrorKind};
+use std::path::{Path, PathBuf};
+use std::time::SystemTime;
+
+use super::CampaignError;
+use super::folder::{OTHER_ENTRIES, RESULTS_FILE, SPEC_FILE};
+
+/// Where they are.
+const ARCHIVE_DIR: &str = "earlier";
+
+/// Moves what a campaign left in `dir` to its own place below it; where there is none, nothing. It goes on with a move
+/// that a
+/// `kill` has cut short, since [`SPEC_FILE`] is moved last.
+pub(super) fn archive(dir: &Path) -> Result<(), CampaignError> {
+    if !dir.join(SPEC_FILE).exists() {
+        return Ok(());
+    }
+    let destination = match incomplete_archive(dir) {
+        Some(destination) => destination,
+        None => next_archive_dir(dir),
+    };
+    let result = fs::create_dir_all(&destination).and_then(|()| {
+        let mut names = OTHER_ENTRIES.iter().chain(&[RESULTS_FILE, SPEC_FILE]);
+        names.try_for_each(|name| rename_if_exists(&dir.join(name), &destination.join(name)))
+    });
+    result.map_err(|error| CampaignError::Files(destination, error))
+}
+
+fn rename_if_exists(from: &Path, to: &Path) -> io::Result<()> {
+    match fs::rename(from, to) {
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
+        result => result,
+    }
+}
+
+/// The place of the last one, if not all of it is there yet.
+pub(super) fn incomplete_archive(dir: &Path) -> Option<PathBuf> {
+    list_archives(dir).pop().map(|(_, last)| last).filter(|last| !last.join(SPEC_FILE).exists())
+}
+
+/// Those that are there whole, the oldest first.
+pub(super) fn campaigns(dir: &Path) -> Vec<PathBuf> {
+    list_archives(dir)
+        .into_iter()
+        .map(|(_, archive_dir)| archive_dir)
+        .filter(|archive_dir| archive_dir.join(SPEC_FILE).exists())
+        .collect()
+}
+
+fn next_archive_dir(dir: &Path) -> PathBuf {
+    let number = list_archives(dir).last().map_or(1, |(number, _)| number.saturating_add(1));
+    let metadata = fs::metadata(dir.join(RESULTS_FILE)).or_else(|_| fs::metadata(dir.join(SPEC_FILE)));
+    let day = metadata.and_then(|file| file.modified()).map(format_date).unwrap_or_default();
+    dir.join(ARCHIVE_DIR).join(format!("{number:04}-{day}"))
+}
+
+/// `2026-12-23`
+fn format_date(time: SystemTime) -> String {
+    humantime::format_rfc3339(time).to_string().chars().take_while(|c| *c != 'T').collect()
+}
+
+/// What has the name of one, by its number.
+fn list_archives(dir: &Path) -> Vec<(u64, PathBuf)> {
+    let entries = fs::read_dir(dir.join(ARCHIVE_DIR)).into_iter().flatten().flatten();
+    let numbered_dirs = entries.filter_map(|entry| {
+        let name = entry.file_name().into_string().ok()?;
+        Some((name.split('-').next()?.parse().ok()?, entry.path()))
+    });
+    let mut archives: Vec<(u64, PathBuf)> = numbered_dirs.collect();
+    archives.sort();
+    archives
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn write_campaign(dir: &Path, text: &str) {
+        fs::create_dir_all(dir.join("findings/a")).unwrap();
+        for name in [SPEC_FILE, RESULTS_FILE, "findings/a/capsule.json"] {
+            fs::write(dir.join(name), text).unwrap();
+        }
+    }
+
+    #[test]
+    fn archives_each_campaign_and_leaves_unrelated_files() {
+        let temp_dir = tempfile::tempdir().unwrap();
+        fs::write(temp_dir.path().join("notes.txt"), "mine").unwrap();
+        for night in ["one", "two", "three"] {
+            archive(temp_dir.path()).unwrap();
+            assert!(!temp_dir.path().join("findings").exists());
+            write_campaign(temp_dir.path(), night);
+        }
+        let read_capsule =
+            |archive_dir: &PathBuf| fs::read_to_string(archive_dir.join("findings/a/capsule.json")).unwrap();
+        assert_eq!(campaigns(temp_dir.path()).iter().map(read_capsule).collect::<Vec<_>>(), ["one", "two"]);
+        assert_eq!(fs::read_to_string(temp_dir.path().join("notes.txt")).unwrap(), "mine");
+    }
+
+    #[test]
+    fn resumes_an_interrupted_move() {
+        let temp_dir = tempfile::tempdir().unwrap();
+        write_campaign(temp_dir.path(), "one");
+        let archive_dir = next_archive_dir(temp_dir.path());
+        fs::create_dir_all(&archive_dir).unwrap();
+        fs::rename(temp_dir.path().join(RESULTS_FILE), archive_dir.join(RESULTS_FILE)).unwrap();
+        assert_eq!(incomplete_archive(temp_dir.path()), Some(archive_dir.clone()));
+        archive(temp_dir.path()).unwrap();
+        assert_eq!(
+            (incomplete_archive(temp_dir.path()), campaigns(temp_dir.path())),
+            (None, vec![archive_dir.clone()])
+        );
+        assert!(archive_dir.join("findings/a/capsule.json").exists());
+    }
+}

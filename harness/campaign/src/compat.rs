@@ -1,0 +1,332 @@
+//! Hidden aliases that keep the names of earlier releases compiling. New code should not use these names.
+
+/// Old names of items in `crate::accepted`.
+pub(crate) mod in_accepted {
+    pub use crate::accepted::{
+        DEFAULT_FILE as FILE, KnownIssue as Accepted, KnownIssueReport as Seen, KnownIssueState as State,
+    };
+}
+
+/// Old names of items in `crate::canary`.
+pub(crate) mod in_canary {
+    pub use crate::canary::{
+        DEFAULT_RUNS as RUNS, EXPECTED_RATE as SHARE, expected_range as interval, is_canary_anomaly as is_shown_by,
+        run_params as draw,
+    };
+}
+
+/// Old names of items in `crate::cell`.
+pub(crate) mod in_cell {
+    pub use crate::cell::RunParams as Draw;
+}
+
+/// Old names of items in `crate::cells`.
+pub(crate) mod in_cells {
+    pub use crate::cells::{ScenarioSelection as Choice, SelectedScenarios as Chosen};
+}
+
+/// Old names of items in `crate::counterexamples`.
+pub(crate) mod in_counterexamples {
+    pub use crate::counterexamples::shrink_bounded as smallest;
+}
+
+/// Old names of items in `crate::findings`.
+pub(crate) mod in_findings {
+    pub use crate::findings::{FirstRun as First, PendingFinding as Due};
+}
+
+/// Old names of items in `crate::folder`.
+pub(crate) mod in_folder {
+    pub use crate::folder::default_dir as usual;
+}
+
+/// Old names of items in `crate::jobs`.
+pub(crate) mod in_jobs {
+    pub use crate::jobs::JobsError as Halted;
+}
+
+/// Old names of items in `crate::journal`.
+pub(crate) mod in_journal {
+    pub use crate::journal::JournalError as BadJournal;
+}
+
+/// Old names of items in `crate::outcome`.
+pub(crate) mod in_outcome {
+    pub use crate::outcome::{DeterminismCheck as Again, KnownBugs as Known, UnfinishedRuns as Unfinished};
+}
+
+/// Old names of items in `crate::protocol`.
+pub(crate) mod in_protocol {
+    pub use crate::protocol::{PlanSize as Sizes, ShrinkRequest as Shrink, ShrinkSummary as Shrunk};
+}
+
+/// Old names of items in `crate::record`.
+pub(crate) mod in_record {
+    pub use crate::record::{
+        RunFinding as Found, RunOutcome as Ended, RunSummary as Numbers, fault_families as families,
+    };
+}
+
+/// Old names of items in `crate::shard`.
+pub(crate) mod in_shard {
+    pub use crate::shard::gitlab_matrix_job as matrix_job;
+}
+
+/// Old names of items in `crate::since`.
+pub(crate) mod in_since {
+    pub use crate::since::{CampaignDiff as Since, FindingChange as Change, HistoryEntry as Night};
+}
+
+/// Old names of items in `crate::spec`.
+pub(crate) mod in_spec {
+    pub use crate::spec::{FILE_TYPE as MARK, RunParams as Draw};
+}
+
+/// Old names of items in `crate::statistics`.
+pub(crate) mod in_statistics {
+    pub use crate::statistics::wilson_interval as wilson;
+}
+
+/// Old names of items in `crate::summary`.
+pub(crate) mod in_summary {
+    pub use crate::summary::{
+        bisect_command as bisect, change_lines as changes, issue_body as body, known_issue_lines as accepted,
+        summary_lines as lines, systems_table as systems,
+    };
+}
+
+/// Old names of items in `crate::worker`.
+pub(crate) mod in_worker {
+    pub use crate::worker::WorkerError as Lost;
+}
+
+impl crate::accepted::KnownIssue {
+    #[doc(hidden)]
+    pub fn is(&self, finding: &crate::findings::Finding) -> bool {
+        self.matches(finding)
+    }
+
+    #[doc(hidden)]
+    pub fn others<'a>(
+        &'a self,
+        finding: &'a crate::findings::Finding,
+    ) -> impl Iterator<Item = (&'a String, &'a crate::findings::FirstRun)> {
+        self.unaccepted_operations(finding)
+    }
+}
+
+impl crate::canary::Canary {
+    #[doc(hidden)]
+    pub fn is_alive(self) -> bool {
+        self.passed()
+    }
+
+    #[doc(hidden)]
+    pub fn tells_blindness(self) -> bool {
+        self.has_enough_runs()
+    }
+}
+
+impl crate::cell::RunSize {
+    #[doc(hidden)]
+    pub fn of_length(length: std::time::Duration) -> crate::cell::RunSize {
+        Self::with_length(length)
+    }
+}
+
+impl crate::cell::RunParams {
+    #[doc(hidden)]
+    pub fn trial(
+        &self,
+        registry: &netsplit_core::registry::Registry,
+    ) -> Result<netsplit_core::pipeline::Trial, crate::SweepError> {
+        self.run(registry)
+    }
+}
+
+impl crate::file::CampaignOptions {
+    #[doc(hidden)]
+    pub fn read(text: &str) -> Result<crate::file::CampaignOptions, String> {
+        Self::parse(text)
+    }
+}
+
+impl crate::findings::PendingFinding {
+    #[doc(hidden)]
+    pub fn folder(&self) -> String {
+        self.dir_name()
+    }
+}
+
+impl crate::github::Artifact {
+    #[doc(hidden)]
+    pub fn at(url: &str) -> Option<crate::github::Artifact> {
+        Self::from_url(url)
+    }
+}
+
+impl crate::outcome::Outcome {
+    #[doc(hidden)]
+    pub fn of(
+        spec: &crate::spec::Spec,
+        runs: &std::path::Path,
+        findings: Vec<crate::findings::Finding>,
+        known: crate::outcome::KnownBugs,
+        gaps: crate::outcome::Gaps,
+    ) -> Result<crate::outcome::Outcome, crate::journal::JournalError> {
+        Self::from_journal(spec, runs, findings, known, gaps)
+    }
+
+    #[doc(hidden)]
+    pub fn of_system(&self, system: &str) -> crate::tally::Tally {
+        self.tally_for_system(system)
+    }
+
+    #[doc(hidden)]
+    pub fn accepted(&self, finding: &crate::findings::Finding) -> Option<&crate::accepted::KnownIssueReport> {
+        self.known_issue_for(finding)
+    }
+
+    #[doc(hidden)]
+    pub fn remarks(&self, status: netsplit_core::regressions::RegressionStatus) -> impl Iterator<Item = String> {
+        self.regression_messages(status)
+    }
+
+    #[doc(hidden)]
+    pub fn json(&self) -> String {
+        self.to_json()
+    }
+}
+
+impl crate::pool::Pool<'_> {
+    #[doc(hidden)]
+    pub fn record(&self, task: &crate::tasks::Task) -> Option<crate::record::RunRecord> {
+        self.execute(task)
+    }
+
+    #[doc(hidden)]
+    pub fn ask(
+        &self,
+        request: &crate::protocol::Request,
+        fresh_worker: bool,
+    ) -> Result<crate::protocol::Reply, crate::worker::WorkerError> {
+        self.send(request, fresh_worker)
+    }
+}
+
+impl crate::record::RunOutcome {
+    #[doc(hidden)]
+    pub fn kind(&self) -> Option<&'static str> {
+        self.failure_kind()
+    }
+}
+
+impl crate::record::RunRecord {
+    #[doc(hidden)]
+    pub fn strange_name(&self) -> Option<&str> {
+        self.find_invalid_name()
+    }
+}
+
+impl crate::record::RunSummary {
+    #[doc(hidden)]
+    pub fn of(trial: &netsplit_core::pipeline::Trial) -> crate::record::RunSummary {
+        Self::from_trial(trial)
+    }
+
+    #[doc(hidden)]
+    pub fn differs(&self) -> bool {
+        self.has_digest_mismatch()
+    }
+}
+
+impl crate::shard::Shard {
+    #[doc(hidden)]
+    pub fn part(self) -> u64 {
+        self.index()
+    }
+
+    #[doc(hidden)]
+    pub fn of(self) -> u64 {
+        self.count()
+    }
+
+    #[doc(hidden)]
+    pub fn is_part(self) -> bool {
+        self.is_partial()
+    }
+
+    #[doc(hidden)]
+    pub fn has(self, number: u64) -> bool {
+        self.owns(number)
+    }
+}
+
+impl crate::spec::Spec {
+    #[doc(hidden)]
+    pub fn of(
+        options: crate::file::CampaignOptions,
+        shard: crate::shard::Shard,
+        registry: &netsplit_core::registry::Registry,
+    ) -> Result<(crate::spec::Spec, Vec<String>), crate::CampaignError> {
+        Self::from_options(options, shard, registry)
+    }
+
+    #[doc(hidden)]
+    pub fn goes_on_here(&self) -> bool {
+        self.is_version_compatible()
+    }
+
+    #[doc(hidden)]
+    pub fn total(&self) -> Option<u64> {
+        self.total_runs()
+    }
+
+    #[doc(hidden)]
+    pub fn draw(&self, cell: &crate::cell::Cell, seed: u64) -> crate::cell::RunParams {
+        self.run_params(cell, seed)
+    }
+
+    #[doc(hidden)]
+    pub fn seeds_in_words(&self) -> String {
+        self.format_seeds()
+    }
+
+    #[doc(hidden)]
+    pub fn own_total(&self) -> Option<u64> {
+        self.shard_runs()
+    }
+}
+
+impl crate::tally::Tally {
+    #[doc(hidden)]
+    pub fn count(&mut self, outcome: &crate::record::RunOutcome) {
+        self.add_run(outcome)
+    }
+
+    #[doc(hidden)]
+    pub fn broken(&self) -> u64 {
+        self.failed_runs()
+    }
+
+    #[doc(hidden)]
+    pub fn telling(&self) -> u64 {
+        self.conclusive_runs()
+    }
+
+    #[doc(hidden)]
+    pub fn bound(&self) -> Option<f64> {
+        self.failure_rate_bound()
+    }
+}
+
+impl crate::worker::Worker {
+    #[doc(hidden)]
+    pub fn ask(
+        &mut self,
+        request: &crate::protocol::Request,
+        should_stop: &dyn Fn() -> bool,
+    ) -> Result<crate::protocol::Reply, crate::worker::WorkerError> {
+        self.send(request, should_stop)
+    }
+}

@@ -1,0 +1,253 @@
+//! Hidden aliases that keep the names of earlier releases compiling. New code should not use these names.
+
+/// Old names of items in `crate::cluster::template`.
+pub(crate) mod in_cluster_template {
+    pub use crate::cluster::template::{
+        NodeContext as OfNode, PeerContext as OfPeer, RequestContext as OfRequest, TemplateContext as Place,
+    };
+}
+
+/// Old names of items in `crate::judge::convergence`.
+pub(crate) mod in_judge_convergence {
+    pub use crate::judge::convergence::{convergence_time as took, final_reads as reads};
+}
+
+/// Old names of items in `crate::plan::default_mix`.
+pub(crate) mod in_plan_default_mix {
+    pub use crate::plan::default_mix::campaign_nemeses as of_campaign;
+}
+
+/// Old names of items in `crate::plan::schedule`.
+pub(crate) mod in_plan_schedule {
+    pub use crate::plan::schedule::{ScheduleError as BadSchedule, ScheduleFile as ByHand};
+}
+
+/// Old names of items in `crate::recording::digest`.
+pub(crate) mod in_recording_digest {
+    pub use crate::recording::digest::{canonical_history as history, compute as of};
+}
+
+/// Old names of items in `crate::regressions`.
+pub(crate) mod in_regressions {
+    pub use crate::regressions::{
+        BugTrigger as Witness, DEFAULT_DIR as FOLDER, RegressionStatus as Kept, ReplayResult as Replayed,
+        RequiredOperation as Needed, list_capsules as capsules, plan_variation as shifted,
+        replay_with_variations as replayed, save as keep,
+    };
+}
+
+/// Old names of items in `crate::simulate::processes`.
+pub(crate) mod in_simulate_processes {
+    pub use crate::simulate::processes::ProgramError as NoPrograms;
+}
+
+impl crate::capsule::Capsule {
+    #[doc(hidden)]
+    pub fn of(
+        plan: &crate::plan::Plan,
+        results: &crate::judge::Results,
+        redis_version: Option<String>,
+    ) -> crate::capsule::Capsule {
+        Self::new(plan, results, redis_version)
+    }
+}
+
+impl crate::cluster::ProgramCluster {
+    #[doc(hidden)]
+    pub fn asked(&self, nodes: &[String]) -> Vec<String> {
+        self.client_facing_nodes(nodes)
+    }
+}
+
+impl crate::cluster::ready_made::BuiltInServer {
+    #[doc(hidden)]
+    pub fn missing(&self) -> Option<String> {
+        self.first_missing_dependency()
+    }
+}
+
+impl crate::judge::coverage::Coverage {
+    #[doc(hidden)]
+    pub fn of(
+        case: &crate::plan::case::Case,
+        recording: &crate::recording::Recording,
+    ) -> crate::judge::coverage::Coverage {
+        Self::from_run(case, recording)
+    }
+
+    #[doc(hidden)]
+    pub fn lines(&self) -> Vec<String> {
+        self.summary_lines()
+    }
+}
+
+impl crate::judge::Overall {
+    #[doc(hidden)]
+    pub fn word(self) -> &'static str {
+        self.as_str()
+    }
+}
+
+impl crate::pipeline::Trial {
+    #[doc(hidden)]
+    pub fn of(case: crate::plan::case::Case) -> Result<crate::pipeline::Trial, crate::simulate::SimulationError> {
+        Self::run(case)
+    }
+}
+
+impl crate::plan::case::Case {
+    #[doc(hidden)]
+    pub fn draw(
+        seed: u64,
+        config: &crate::plan::Config,
+        registry: &crate::registry::Registry,
+    ) -> Result<crate::plan::case::Case, crate::plan::BadConfig> {
+        Self::generate(seed, config, registry)
+    }
+
+    #[doc(hidden)]
+    pub fn of(
+        plan: crate::plan::Plan,
+        registry: &crate::registry::Registry,
+    ) -> Result<crate::plan::case::Case, crate::plan::BadConfig> {
+        Self::from_plan(plan, registry)
+    }
+
+    #[doc(hidden)]
+    pub fn with(&self, plan: crate::plan::Plan) -> Result<crate::plan::case::Case, crate::plan::BadConfig> {
+        self.with_plan(plan)
+    }
+
+    #[doc(hidden)]
+    pub fn promised(&self) -> &'static netsplit_runtime::system::Claim {
+        self.applicable_claim()
+    }
+
+    #[doc(hidden)]
+    pub fn is_beyond(&self) -> bool {
+        self.has_unclaimed_faults()
+    }
+
+    #[doc(hidden)]
+    pub fn beyond(&self) -> Vec<&str> {
+        self.unclaimed_families()
+    }
+
+    #[doc(hidden)]
+    pub fn cannot_repeat(&self) -> bool {
+        self.is_nondeterministic()
+    }
+}
+
+impl crate::plan::Config {
+    #[doc(hidden)]
+    pub fn first_of(registry: &crate::registry::Registry) -> Option<crate::plan::Config> {
+        Self::for_first_system(registry)
+    }
+}
+
+impl crate::registry::Registry {
+    #[doc(hidden)]
+    pub fn of(systems: &'static [netsplit_runtime::system::System]) -> crate::registry::Registry {
+        Self::new(systems)
+    }
+
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_only(self, workload: &'static netsplit_workloads::Workload) -> crate::registry::Registry {
+        self.with_only_workload(workload)
+    }
+
+    #[doc(hidden)]
+    pub fn ready_made(&self) -> &'static [crate::cluster::ready_made::BuiltInServer] {
+        self.builtin_servers()
+    }
+
+    #[doc(hidden)]
+    pub fn weakened(&self) -> &[&'static netsplit_runtime::system::System] {
+        self.buggy_variants()
+    }
+
+    #[doc(hidden)]
+    pub fn served(
+        &self,
+        workload: &netsplit_workloads::Workload,
+        system: &netsplit_runtime::system::System,
+    ) -> Result<(), crate::registry::UnsupportedWorkloadError> {
+        self.check_supported(workload, system)
+    }
+}
+
+impl crate::regressions::BugTrigger {
+    #[doc(hidden)]
+    pub fn of(
+        plan: &crate::plan::Plan,
+        history: &netsplit_checker::History,
+        signature: crate::judge::signature::Signature,
+        evidence: Option<&netsplit_checker::Evidence>,
+    ) -> crate::regressions::BugTrigger {
+        Self::new(plan, history, signature, evidence)
+    }
+
+    #[doc(hidden)]
+    pub fn in_run(
+        trial: &crate::pipeline::Trial,
+        expected: Option<&crate::judge::signature::Signature>,
+    ) -> Option<crate::regressions::BugTrigger> {
+        Self::from_trial(trial, expected)
+    }
+}
+
+impl crate::capsule::Bug {
+    #[doc(hidden)]
+    pub fn of(
+        trial: &crate::pipeline::Trial,
+        trigger: Option<crate::regressions::BugTrigger>,
+        commit: Option<String>,
+    ) -> crate::capsule::Bug {
+        Self::from_trial(trial, trigger, commit)
+    }
+
+    #[doc(hidden)]
+    pub fn witness(self) -> Option<crate::regressions::BugTrigger> {
+        self.into_trigger()
+    }
+
+    #[doc(hidden)]
+    pub fn is_shown(&self, trial: &crate::pipeline::Trial) -> bool {
+        self.is_reproduced_by(trial)
+    }
+
+    #[doc(hidden)]
+    pub fn lacks(&self, trial: &crate::pipeline::Trial) -> Vec<String> {
+        self.unmet_conditions(trial)
+    }
+}
+
+impl crate::regressions::RegressionStatus {
+    #[doc(hidden)]
+    pub fn word(self) -> &'static str {
+        self.label()
+    }
+}
+
+impl crate::regressions::ReplayResult {
+    #[doc(hidden)]
+    pub fn why(&self, file: &std::path::Path) -> String {
+        self.explain(file)
+    }
+}
+
+impl crate::shrink::Size {
+    #[doc(hidden)]
+    pub fn of(plan: &crate::plan::Plan) -> crate::shrink::Size {
+        Self::from_plan(plan)
+    }
+}
+
+impl crate::registry::Unknown {
+    #[doc(hidden)]
+    pub fn what(&self) -> String {
+        self.short_message()
+    }
+}

@@ -1,0 +1,119 @@
+//! Where nothing fails, every request is answered: a finding without any model of what the answer must be.
+
+use std::time::Duration;
+
+use netsplit_checker::{Event, Evidence, History, Operation, Outcome, Verdict};
+
+use crate::judge::CheckerResult;
+use crate::plan::LinkLatency;
+use crate::plan::case::Case;
+
+/// The name of this checker in results.
+pub(super) const CHECKER: &str = "every-request-answered";
+
+/// The finding that requests were left without an answer in a run in which nothing was to go wrong.
+///
+/// Real programs may miss a few deadlines, so only [`availability`](super::availability) applies to them.
+pub(super) fn check_unanswered_requests(case: &Case, history: &History) -> Option<CheckerResult> {
+    let is_applicable = !case.settings().may_miss_deadlines && has_fast_links(case) && is_fault_free(case);
+    let evidence = is_applicable.then(|| find_unanswered(history, Duration::from_millis(case.deadline_ms)))??;
+    Some(CheckerResult { checker: CHECKER.into(), verdict: Verdict::Invalid(vec![evidence]) })
+}
+
+pub(super) fn is_fault_free(case: &Case) -> bool {
+    case.families().iter().all(|family| *family == "none")
+}
+
+/// Returns false if a link is slower than the default, so that a response may take longer than its client waits.
+pub(super) fn has_fast_links(case: &Case) -> bool {
+    let max_latency_ms = LinkLatency::default().most_ms;
+    case.latencies.iter().all(|link| link.ms <= max_latency_ms)
+}
+
+/// Returns whether the client gave up waiting. The outcome does not show this, because a read that times out ends in `fail`.
+pub(super) fn timed_out(operation: &Operation<'_>, deadline: Duration) -> bool {
+    let reached_deadline = |completion: &Event| completion.time.saturating_sub(operation.invocation.time) >= deadline;
+    !matches!(operation.outcome(), Outcome::Ok(_)) && operation.completion.is_none_or(reached_deadline)
+}
+
+fn find_unanswered(history: &History, deadline: Duration) -> Option<Evidence> {
+    let operations = history.operations().ok()?;
+    let is_unanswered = |operation: &&Operation<'_>| {
+        operation.outcome() == Outcome::Info || operation.f() == "read" && timed_out(operation, deadline)
+    };
+    let unanswered_ops: Vec<_> = operations.iter().filter(is_unanswered).collect();
+    let first = unanswered_ops.first()?;
+    let (index, f) = (first.index(), &first.invocation.f);
+    let node = first.invocation.node.as_deref().map_or_else(String::new, |node| format!(" at {node}"));
+    let others_suffix = if unanswered_ops.len() > 1 {
+        format!(" (along with {} more)", unanswered_ops.len() - 1)
+    } else {
+        String::new()
+    };
+    Some(Evidence {
+        anomaly: "unanswered".into(),
+        summary: format!("request #{index} ({f}){node} went unanswered{others_suffix}, although no fault was injected"),
+        operations: unanswered_ops.iter().take(10).map(|operation| operation.index()).collect(),
+        culprit: Some(index),
+        steps: vec![
+            format!("The run has no faults, so request #{index}{node} should have received a response."),
+            "The client timed out, or the connection closed before a response arrived.".to_owned(),
+            "The node either dropped the request or is blocked.".to_owned(),
+        ],
+        ..Evidence::default()
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use netsplit_runtime::node::NodeFuture;
+    use netsplit_runtime::system::System;
+    use netsplit_systems::shortener::redis::REDIS;
+
+    use crate::pipeline::Trial;
+    use crate::plan::Config;
+    use crate::plan::case::Case;
+    use crate::registry::Registry;
+
+    /// The link shortener on Redis, of which one node takes connections and never answers.
+    const UNRESPONSIVE: System = System {
+        name: "deaf",
+        start: |node| -> NodeFuture {
+            if *node.id != *"n3" {
+                return (REDIS.start)(node);
+            }
+            Box::pin(async move {
+                let listener = node.net.listen(netsplit_runtime::node::HTTP_PORT).await?;
+                let mut connections = Vec::new();
+                loop {
+                    connections.push(listener.accept().await?);
+                }
+            })
+        },
+        ..REDIS
+    };
+
+    fn anomalies(system: &str, nemesis: &str, latency: &str) -> Vec<String> {
+        let config = Config {
+            system: system.into(),
+            nemesis: nemesis.into(),
+            time_limit: std::time::Duration::from_secs(5),
+            latency: latency.parse().expect("the latency is valid"),
+            ..Config::default()
+        };
+        let case = Case::generate(0, &config, &Registry::new(&[UNRESPONSIVE, REDIS])).expect("the names are known");
+        let trial = Trial::run(case).expect("the run needs no external program");
+        trial.results.evidence().map(|(_, evidence)| evidence.anomaly.clone()).collect()
+    }
+
+    #[test]
+    fn reports_unanswered_requests_only_in_fault_free_runs() {
+        let low_latency = "5ms..15ms";
+        assert_eq!(anomalies("deaf", "none", low_latency), ["unanswered"]);
+        for (system, nemesis, latency) in
+            [("deaf", "crash", low_latency), ("redis", "none", low_latency), ("redis", "none", "250ms")]
+        {
+            assert_eq!(anomalies(system, nemesis, latency), Vec::<String>::new(), "{system}, {nemesis}, {latency}");
+        }
+    }
+}

@@ -1,0 +1,147 @@
+//! What can't be, though every part of a cluster's description is well formed. A capsule's may be untrusted: it is asked too.
+
+use std::path::{Component, Path};
+
+use netsplit_nemesis::CLIENTS;
+use netsplit_nemesis::target::LEADER;
+
+use super::ClusterView;
+use super::request::Request;
+use super::template::{NodeContext, Template};
+use crate::builtin;
+use crate::unknown::unknown_name_message;
+
+/// Something that can't be.
+pub(crate) struct ValidationError {
+    /// A text of the file that it is about.
+    pub(crate) locator: String,
+    /// What, and what to do.
+    pub(crate) reason: String,
+}
+
+fn new_error(locator: &str, reason: String) -> ValidationError {
+    ValidationError { locator: locator.to_owned(), reason }
+}
+
+impl ClusterView<'_> {
+    /// The first thing that can't be.
+    pub(crate) fn validation_error(&self) -> Option<ValidationError> {
+        self.find_workload_error()
+            .or_else(|| self.find_node_error())
+            .or_else(|| self.find_env_or_path_error())
+            .or_else(|| self.find_fault_family_error())
+    }
+
+    fn find_workload_error(&self) -> Option<ValidationError> {
+        if self.workloads().is_empty() {
+            let example =
+                "add [registers] with `read` and `write`, or [set], [counter], [lists], [transactions] or [client]";
+            return Some(new_error("", format!("the config defines no workload; {example}")));
+        }
+        let names: Vec<&str> = self.workloads().iter().map(|workload| workload.name).collect();
+        if let Some(name) = (1..names.len()).find_map(|at| names[..at].contains(&names[at]).then_some(names[at])) {
+            return Some(new_error(
+                "does",
+                format!("the workload `{name}` is defined twice; remove it from `does` or remove its table"),
+            ));
+        }
+        if let Some(at) =
+            self.discover.iter().filter_map(|discovery| discovery.at.as_ref()).find(|at| !self.also.contains_key(*at))
+        {
+            return Some(new_error(
+                "discover",
+                format!("`discover.at` names `{at}`, but there is no `[services.{at}]` table"),
+            ));
+        }
+        if let Some(error) =
+            self.request_tables().find_map(|(name, table)| Some(new_error(name, table.validate().err()?)))
+        {
+            return Some(error);
+        }
+        if self.ready.as_ref().is_some_and(Request::has_placeholder) {
+            return Some(new_error(
+                "health_check",
+                "`health_check` cannot use placeholders, because it has no key or value".into(),
+            ));
+        }
+        let (name, _) = self.monotonic.iter().find(|(_, request)| request.has_key() || request.has_placeholder())?;
+        Some(new_error(
+            &format!("monotonic.{name}"),
+            format!("`monotonic.{name}` cannot use placeholders, because it has no key or value"),
+        ))
+    }
+
+    fn find_node_error(&self) -> Option<ValidationError> {
+        if !(1..=128).contains(&self.nodes) {
+            return Some(new_error("nodes", format!("`nodes` is {}; it must be from 1 to 128", self.nodes)));
+        }
+        for name in self.also.keys() {
+            let is_valid_name = name.len() <= 24 && name.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'-');
+            if !is_valid_name || ["", "n", CLIENTS, LEADER].contains(&name.as_str()) {
+                return Some(new_error(
+                    &format!("services.{name}"),
+                    format!(
+                        "invalid service name `{name}`; use up to 24 lowercase letters and hyphens (`n`, `clients` and `leader` are reserved)"
+                    ),
+                ));
+            }
+        }
+        if let Err(error) = self.check_limits() {
+            return Some(error);
+        }
+        let nodes = self.node_names(self.nodes);
+        let unknown_node_message = |name: &str| format!("unknown node `{name}`; valid nodes: {}", nodes.join(", "));
+        if let Some(name) = self.node.keys().find(|name| !nodes.contains(name)) {
+            return Some(new_error(&format!("node.{name}"), unknown_node_message(name)));
+        }
+        let name =
+            self.node_templates().flat_map(Template::nodes).find(|name| !nodes.iter().any(|node| node == name))?;
+        Some(new_error(&format!("{{{name}"), unknown_node_message(name)))
+    }
+
+    fn find_env_or_path_error(&self) -> Option<ValidationError> {
+        let node_settings = self.node.values().map(|node| (&node.environment, &node.files));
+        let service_settings = self.also.values().map(|service| (&service.environment, &service.files));
+        let all_settings: Vec<_> =
+            [(&self.environment, &self.files)].into_iter().chain(node_settings).chain(service_settings).collect();
+        let mut variables = all_settings.iter().flat_map(|(environment, _)| environment.keys());
+        if let Some(name) = variables.find(|name| name.is_empty() || name.contains(['=', '\0'])) {
+            return Some(new_error(name, format!("invalid environment variable name `{name}`")));
+        }
+        let is_inside_node_dir = |name: &str| {
+            !name.is_empty() && Path::new(name).components().all(|component| matches!(component, Component::Normal(_)))
+        };
+        let name = all_settings
+            .iter()
+            .flat_map(|(_, files)| files.keys())
+            .chain(&self.copy)
+            .find(|name| !is_inside_node_dir(name))?;
+        Some(new_error(
+            name,
+            format!(
+                "the path `{name}` is not inside the node's directory; use a relative path such as `a.conf` or `etc/a.conf`"
+            ),
+        ))
+    }
+
+    fn find_fault_family_error(&self) -> Option<ValidationError> {
+        let families = self.tolerates.as_ref()?;
+        let known_families = builtin::fault_families();
+        let name = families.iter().find(|name| !known_families.contains(&name.as_str()))?;
+        Some(new_error("tolerates", unknown_name_message(("fault family", "fault families"), name, &known_families)))
+    }
+
+    /// Every text that a node is started with.
+    pub(super) fn node_templates(&self) -> impl Iterator<Item = &Template<NodeContext>> {
+        let override_templates =
+            self.node.values().flat_map(|node| node.environment.values().chain(node.files.values()));
+        let service_templates =
+            self.also.values().flat_map(|service| service.environment.values().chain(service.files.values()));
+        let top_level_templates = self.environment.values().chain(self.files.values());
+        self.all_commands()
+            .flat_map(|words| words.iter())
+            .chain(top_level_templates)
+            .chain(override_templates)
+            .chain(service_templates)
+    }
+}

@@ -1,0 +1,13 @@
+//! Hidden aliases that keep the names of earlier releases compiling. New code should not use these names.
+
+/// Old names of items in `crate::cluster::lines`.
+pub(crate) mod in_cluster_lines {
+    pub use crate::cluster::lines::ClientWorkload as Does;
+}
+
+/// Old names of items in `crate::cluster::ready_made`.
+pub(crate) mod in_cluster_ready_made {
+    pub use crate::cluster::ready_made::{
+        BUILT_IN_CLUSTERS as READY_MADE, BuiltInServer as ReadyMade, Citation as Source,
+    };
+}

@@ -1,0 +1,164 @@
+//! The trigger of a failure, based on experiments that repeat the run with one fault removed or weakened.
+
+use std::time::Duration;
+
+use netsplit_runtime::system::Level;
+
+use super::document::Block;
+use super::story::{Fault, ReportContext};
+use super::table::captioned::CaptionedTable;
+use super::words;
+use crate::judge::Overall;
+use crate::judge::experiment::{Change, Experiment};
+use crate::judge::signature::Signature;
+
+/// Maximum number of faults that the `Trigger` line describes.
+const MAX_FAULTS: usize = 4;
+/// Maximum length of the description of one fault.
+const MAX_CLAUSE_CHARS: usize = 160;
+
+/// Returns the `Trigger` line of a failing run.
+pub(super) fn trigger(context: &ReportContext<'_>) -> String {
+    let faults: Vec<Fault> = context.faults().collect();
+    let (disks_text, dead_nodes_text) = (describe_slow_disks(context), describe_dead_nodes(context));
+    let faults = if !faults.is_empty() {
+        Some(describe_faults(context, &faults))
+    } else if disks_text.is_none() && dead_nodes_text.is_none() {
+        Some("No fault is needed. This run fails without any injected fault.".to_owned())
+    } else {
+        None
+    };
+    [faults, disks_text, dead_nodes_text].into_iter().flatten().collect::<Vec<_>>().join(" ")
+}
+
+/// Names the nodes that the test stops permanently.
+fn describe_dead_nodes(context: &ReportContext<'_>) -> Option<String> {
+    let (dead_nodes, stop_time) = (&context.case.dead, words::format_timestamp(context.heal_time()));
+    (!dead_nodes.is_empty())
+        .then(|| format!("The test stopped {} permanently at {stop_time}.", words::format_list(dead_nodes)))
+}
+
+/// Of the slow disks that the run has, unless it happens with usual ones, too.
+fn describe_slow_disks(context: &ReportContext<'_>) -> Option<String> {
+    let disks = context.case.describe_slow_disks()?;
+    Some(match context.results.experiments.iter().find(|experiment| experiment.change == Change::UsualDisks) {
+        Some(experiment) if experiment.shows => return None,
+        Some(experiment) => {
+            format!("Disks are slow: {disks}. With normal disks, {}.", describe_outcome(context, experiment))
+        }
+        None => format!("Disks are slow: {disks}. Normal disks were not tested."),
+    })
+}
+
+/// Describes the faults without which the failure did not occur. No other fault is presented as a trigger.
+fn describe_faults(context: &ReportContext<'_>, faults: &[Fault]) -> String {
+    let find_removal_experiment = |fault: &Fault| {
+        context
+            .results
+            .experiments
+            .iter()
+            .find(|experiment| experiment.step == Some(fault.step) && experiment.change == Change::Without)
+    };
+    let needed_faults: Vec<(&Fault, &Experiment)> = faults
+        .iter()
+        .filter_map(|fault| Some((fault, find_removal_experiment(fault).filter(|experiment| !experiment.shows)?)))
+        .collect();
+    let untested_note =
+        match faults.iter().filter(|fault| fault.effective && find_removal_experiment(fault).is_none()).count() {
+            0 => String::new(),
+            count => format!(" Not tested: {}.", words::count(count, "other fault")),
+        };
+    if !needed_faults.is_empty() {
+        return describe_needed_faults(context, &needed_faults) + &untested_note;
+    }
+    let families: Vec<String> = context.case.present_families().into_iter().map(words::truncate).collect();
+    let families_suffix =
+        if families.is_empty() { String::new() } else { format!(" ({})", words::format_list(&families)) };
+    let fault_summary = format!("The run has {}{families_suffix}.", words::count(faults.len(), "fault"));
+    let question = if faults.len() == 1 { "whether it is needed" } else { "which of them are needed" };
+    match faults.iter().filter_map(find_removal_experiment).count() {
+        0 if context.case.is_nondeterministic() => {
+            format!("{fault_summary} It is unknown {question}, because this run cannot be replayed.")
+        }
+        0 => format!("{fault_summary} It is not yet known {question}. Run `netsplit shrink` to find out."),
+        runs => format!(
+            "{fault_summary} The violation still occurred in {} with one fault removed.{untested_note}",
+            words::count(runs, "run")
+        ),
+    }
+}
+
+/// Describes the needed faults, and the result of the run without each of them.
+fn describe_needed_faults(context: &ReportContext<'_>, needed_faults: &[(&Fault, &Experiment)]) -> String {
+    let describe_fault = |(fault, _): &(&Fault, &Experiment)| {
+        let clause = words::truncate_to(&fault.clause, MAX_CLAUSE_CHARS);
+        format!("From {} to {}, {clause}.", words::format_timestamp(fault.from), words::format_timestamp(fault.to))
+    };
+    let mut sentences: Vec<String> = needed_faults.iter().take(MAX_FAULTS).map(describe_fault).collect();
+    if needed_faults.len() > MAX_FAULTS {
+        sentences
+            .push(format!("The failure also needs {}.", words::count(needed_faults.len() - MAX_FAULTS, "later fault")));
+    }
+    let results: Vec<String> =
+        needed_faults.iter().map(|(_, experiment)| describe_outcome(context, experiment)).collect();
+    sentences.push(match results.as_slice() {
+        [result] => format!("Without this fault, {result}."),
+        [result, rest @ ..] if rest.iter().all(|other| other == result) => {
+            format!("If any one of these faults is removed, {result}.")
+        }
+        _ => "If any one of these faults is removed, this failure does not occur.".to_owned(),
+    });
+    sentences.join(" ")
+}
+
+/// What a run showed in place of the anomaly.
+fn describe_outcome(context: &ReportContext<'_>, experiment: &Experiment) -> String {
+    if experiment.shows {
+        return "the violation still occurs".to_owned();
+    }
+    let anomaly = context.counterexample().map_or("stuck", |(_, evidence)| evidence.anomaly.as_str());
+    match (anomaly, experiment.overall) {
+        // The experiment looked for one of them, which need not be the one of the witness.
+        (_, Overall::Invalid | Overall::Liveness) if Signature::all(context.case, context.results).len() > 1 => {
+            "one of the violations disappears".to_owned()
+        }
+        (_, Overall::Unknown) => "this violation is not found".to_owned(),
+        // Who does not answer shows no loss, and rules none out.
+        (_, Overall::Liveness) => "nodes fail to recover instead".to_owned(),
+        (_, Overall::Invalid) => "a different violation occurs".to_owned(),
+        ("lost", _) => "no write is lost".to_owned(),
+        // A weaker guarantee allows stale reads in a valid run.
+        ("stale-read", _) if context.case.applicable_claim().level == Level::Linearizable => {
+            "no read is stale".to_owned()
+        }
+        ("stuck", _) => "all nodes recover".to_owned(),
+        (_, Overall::Valid | Overall::Vacuous) => "no violation occurs".to_owned(),
+    }
+}
+
+/// Every run that was made to find out, with what it showed; `None` where none was.
+pub(super) fn blocks(context: &ReportContext<'_>) -> Option<Vec<Block>> {
+    let experiments = &context.results.experiments;
+    if experiments.is_empty() {
+        return None;
+    }
+    let mut table = CaptionedTable::new_text("Experiments", &["change", "result"]);
+    for experiment in experiments {
+        let fault = context.faults().find(|fault| Some(fault.step) == experiment.step);
+        let name = fault.map(|fault| words::truncate(&fault.name)).unwrap_or_default();
+        let change_text = match &experiment.change {
+            Change::UsualDisks => "all disks have normal speed".to_owned(),
+            Change::Without => format!("fault removed: {name}"),
+            Change::Shorter { lasts_ms } => {
+                format!("fault shortened to {}: {name}", words::format_timestamp(Duration::from_millis(*lasts_ms)))
+            }
+            Change::LetsPass { from, to, sent_ms } => {
+                let sent = words::format_timestamp(Duration::from_millis(*sent_ms));
+                format!("the link between {from} and {to} fails only after the message sent at {sent}: {name}")
+            }
+        };
+        table.add_row([change_text, describe_outcome(context, experiment)]);
+    }
+    let note = "Each experiment repeats the run with one change. The operations and the seed stay the same.";
+    Some(vec![Block::Text(note.to_owned()), Block::Table(table)])
+}

@@ -1,0 +1,188 @@
+//! What would have prevented it, at what cost, and whether it does: a run that is small enough is done again on the variant that has
+//! the remedy, and nothing is recommended that fails there, too.
+
+use netsplit_checker::Operation;
+use netsplit_runtime::catalog::DeliberateBug;
+use netsplit_runtime::system::description::Failure;
+
+use super::document::Block;
+use super::plan_command::{CommandMatch, command};
+use super::story::ReportContext;
+use super::words;
+use crate::judge::{Overall, check_run};
+use crate::simulate;
+
+/// Of a larger run only the command is shown: a report is to be there at once.
+const MAX_RERUN_OPERATIONS: usize = 60;
+
+/// Maximum number of variants between a buggy variant and its correct implementation.
+const MAX_FIXES: usize = 4;
+
+const NOT_TESTED_MESSAGE: &str = "This fix was not tested on this run.";
+
+/// What a run came to on the variant.
+pub struct FixResult {
+    variant: &'static str,
+    overall: Overall,
+    /// What the operation answered there that can't be explained here.
+    response: Option<String>,
+    /// An operation of the witness that was acknowledged here and not there, with its error: who answers nothing contradicts nothing.
+    unacknowledged: Option<(u64, String)>,
+}
+
+impl FixResult {
+    fn passed(&self) -> bool {
+        matches!(self.overall, Overall::Valid | Overall::Vacuous)
+    }
+}
+
+/// The variant that has the remedy. One that is named but not registered could not be run.
+fn fixed_variant(context: &ReportContext<'_>, failure: &Failure) -> Option<&'static str> {
+    failure.variant.filter(|name| context.case.has_variant(name))
+}
+
+/// The operations and the faults of this run on the variant; they are run once for a report.
+fn cached_fix_result<'s>(context: &'s ReportContext<'_>, failure: &Failure) -> Option<&'s FixResult> {
+    context.fix_result.get_or_init(|| run_on_fixed_variant(context, failure)).as_ref()
+}
+
+fn run_on_fixed_variant(context: &ReportContext<'_>, failure: &Failure) -> Option<FixResult> {
+    let variant = fixed_variant(context, failure)?;
+    if context.operations.len() > MAX_RERUN_OPERATIONS {
+        return None;
+    }
+    let case = context.case.on_variant(variant).ok()?;
+    let recording = simulate::run(&case).ok()?;
+    let results = check_run(&case, &recording);
+    // Programs that answer nothing break nothing, and cure nothing.
+    if case.settings().may_be_misconfigured && results.stats.overall.ok == 0 {
+        return None;
+    }
+    let operations = recording.history.operations().ok()?;
+    let counterexample = context.counterexample().map(|(_, evidence)| evidence);
+    let culprit = counterexample.and_then(|evidence| context.operation(evidence.culprit?));
+    let response = culprit.and_then(|culprit| {
+        let repeated_operation = find_matching_operation(context, culprit, &operations)
+            .filter(|repeated_operation| words::outcome_class(repeated_operation) == "ok")?;
+        // Where operations take longer, the old answer may be right, and would look like no cure.
+        words::format_response(repeated_operation)
+            .filter(|response| Some(response) != words::format_response(culprit).as_ref())
+    });
+    let counterexample_operations =
+        counterexample.iter().flat_map(|evidence| &evidence.operations).filter_map(|&index| context.operation(index));
+    let unacknowledged =
+        counterexample_operations.filter(|operation| words::outcome_class(operation) == "ok").find_map(|operation| {
+            let repeated_operation = find_matching_operation(context, operation, &operations)
+                .filter(|repeated_operation| words::outcome_class(repeated_operation) != "ok")?;
+            Some((operation.index(), words::format_response(repeated_operation).unwrap_or_default()))
+        });
+    Some(FixResult { variant, overall: results.overall, response, unacknowledged })
+}
+
+/// The operation of another run of the same plan that was asked in the place of this one.
+fn find_matching_operation<'o, 'h>(
+    context: &ReportContext<'_>,
+    original: &Operation<'_>,
+    candidates: &'o [Operation<'h>],
+) -> Option<&'o Operation<'h>> {
+    let is_final = |operation: &Operation<'_>| operation.invocation.time >= context.heal_time();
+    // A client whose operation has no known outcome goes on as another process.
+    let client_index = |operation: &Operation<'_>| operation.process().checked_rem(context.case.scripts.len() as u64);
+    let is_same_request = |other: &&Operation<'_>| {
+        let (other_invocation, original_invocation) = (other.invocation, original.invocation);
+        // A final read is asked again until it is answered.
+        let has_same_origin = if is_final(original) {
+            is_final(other) && other_invocation.node == original_invocation.node && words::outcome_class(other) == "ok"
+        } else {
+            !is_final(other) && client_index(other) == client_index(original)
+        };
+        has_same_origin
+            && other_invocation.f == original_invocation.f
+            && other_invocation.key == original_invocation.key
+            && other_invocation.value == original_invocation.value
+    };
+    let occurrence =
+        context.operations.iter().filter(is_same_request).position(|other| other.index() == original.index())?;
+    candidates.iter().filter(|other| is_same_request(other)).nth(occurrence)
+}
+
+/// Returns the `Fix` line: the remedy, the implementation that has it, and the result of this run on that implementation.
+pub(super) fn fix_line(context: &ReportContext<'_>, failure: &Failure) -> String {
+    let fix = failure.remedy;
+    let Some(variant) = fixed_variant(context, failure) else { return fix.to_owned() };
+    let correct = correct_implementation(context, variant);
+    if correct != variant {
+        return format!("{fix} See {variant} for this fix, and {correct} for a fully correct implementation.");
+    }
+    let subject = match DeliberateBug::for_system(context.case.system.name) {
+        Some(_) => format!("The correct implementation, {variant},"),
+        None => format!("The variant {variant}"),
+    };
+    let same_inputs =
+        if context.case.schedule.is_empty() { "the same operations" } else { "the same operations and faults" };
+    let result = match cached_fix_result(context, failure) {
+        None => String::new(),
+        Some(FixResult { overall: Overall::Unknown, .. }) => {
+            format!(". With {same_inputs}, it shows no violation, but its run is inconclusive")
+        }
+        Some(fix_result) if !fix_result.passed() => format!(", but it does not pass with {same_inputs}"),
+        Some(FixResult { unacknowledged: Some((index, _)), .. }) => {
+            format!(" and passes with {same_inputs}, although #{index} does not succeed there")
+        }
+        Some(_) => format!(" and passes with {same_inputs}"),
+    };
+    format!("{fix} {subject} has this fix{result}.")
+}
+
+/// Follows the fixes from `variant` until it reaches a system without a deliberate bug.
+fn correct_implementation(context: &ReportContext<'_>, variant: &'static str) -> &'static str {
+    let next_fixed_variant = |name: &&'static str| {
+        DeliberateBug::for_system(name)?;
+        context.case.registry.system(name).ok()?.story.failures.first()?.variant
+    };
+    std::iter::successors(Some(variant), next_fixed_variant).take(MAX_FIXES).last().unwrap_or(variant)
+}
+
+fn describe_fix_result(context: &ReportContext<'_>, fix_result: &FixResult) -> String {
+    let FixResult { variant, .. } = fix_result;
+    let faults_suffix = if context.case.schedule.is_empty() { "" } else { " and faults" };
+    let response = match (&fix_result.unacknowledged, &fix_result.response) {
+        (Some((index, error)), _) => format!(", but #{index} is not acknowledged there ({})", words::truncate(error)),
+        (None, Some(response)) => format!(", and the operation returns {}", words::truncate(response)),
+        (None, None) => String::new(),
+    };
+    if fix_result.passed() {
+        format!("On {variant}, which has this fix, the same operations{faults_suffix} cause no violation{response}.")
+    } else if fix_result.overall == Overall::Unknown {
+        format!("On {variant}, which has this fix, a run with the same operations{faults_suffix} is inconclusive.")
+    } else {
+        format!(
+            "This fix is not enough here. On {variant}, which has the fix, the same operations{faults_suffix} also \
+             cause a violation."
+        )
+    }
+}
+
+/// The remedy, its cost, and how to see it.
+pub(super) fn blocks(context: &ReportContext<'_>, failure: &Failure) -> Vec<Block> {
+    let mut blocks = vec![Block::Text(failure.remedy.to_owned()), Block::Text(format!("Cost: {}", failure.cost))];
+    let Some(variant) = fixed_variant(context, failure) else {
+        blocks.push(Block::Text(NOT_TESTED_MESSAGE.to_owned()));
+        return blocks;
+    };
+    let fix_result = cached_fix_result(context, failure);
+    let passed = fix_result.is_none_or(FixResult::passed);
+    blocks.push(Block::Text(
+        fix_result.map_or_else(|| NOT_TESTED_MESSAGE.to_owned(), |fix_result| describe_fix_result(context, fix_result)),
+    ));
+    let seed = context.case.seed.to_string();
+    if let Some((similarity, command)) = command(context.case, variant, &seed).filter(|_| passed) {
+        let command_intro = match similarity {
+            CommandMatch::Exact => "To run it with the same seed",
+            CommandMatch::Approximate => "To run a full test of it with the same fault families",
+        };
+        blocks.push(Block::Text(format!("The variant {variant} has this fix. {command_intro}:")));
+        blocks.push(Block::Command(command));
+    }
+    blocks
+}

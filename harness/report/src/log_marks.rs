@@ -1,0 +1,52 @@
+//! What nodes logged, as marks on their lines of the space-time diagram. A mark is always there; its text stands below it where there
+//! is room, and in the table of events in any case.
+
+use std::time::Duration;
+
+use maud::{Markup, html};
+
+use super::axis::{Axis, LabelLayout, PLOT_LEFT, PLOT_RIGHT, text_width};
+use super::log_relevance::{self, RankedLine, Relevance};
+use super::story::ReportContext;
+use super::words;
+
+/// So many marks are drawn: a node that logs without end would hide its messages.
+const MAX_MARKS: usize = 80;
+const MAX_LABEL_CHARS: usize = 44;
+
+/// A line of a log.
+pub(super) struct Mark<'s> {
+    host: &'s str,
+    at: Duration,
+    text: String,
+}
+
+/// Those on the axis.
+pub(super) fn marks<'s>(story: &ReportContext<'s>, axis: &Axis) -> Vec<Mark<'s>> {
+    let mut entries = log_relevance::ranked_lines(story.case, &story.recording.log, |at| axis.overlaps(at, at));
+    entries.retain(|entry| entry.relevance != Relevance::Routine);
+    // Labels are placed in this order, too.
+    entries.sort_by_key(|entry| entry.relevance);
+    let mark =
+        |RankedLine { line, text, .. }| Mark { host: line.host, at: line.at, text: words::strip_url_hosts(&text) };
+    entries.into_iter().take(MAX_MARKS).map(mark).collect()
+}
+
+/// Those of a host, on its line.
+pub(super) fn render_marks(marks: &[Mark<'_>], axis: &Axis, host: &str, y: u64) -> Markup {
+    let mut label_layout = LabelLayout::default();
+    html! {
+        @for mark in marks.iter().filter(|mark| mark.host == host) {
+            @let x = axis.x(mark.at);
+            @let label = words::truncate_to(&mark.text, MAX_LABEL_CHARS);
+            @let label_x = x.min(PLOT_RIGHT.saturating_sub(text_width(&label))).max(PLOT_LEFT);
+            g.logged {
+                title { (words::format_timestamp(mark.at)) " " (host) ": " (words::truncate(&mark.text)) }
+                path d=(format!("M{x} {}l4 5l-4 5l-4 -5z", y - 5)) {}
+                @if label_layout.place(label_x, label_x + text_width(&label)) == 0 {
+                    text x=(label_x) y=(y + 17) { (label) }
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,127 @@
+//! The command that draws the plan of a run, for other systems and other seeds too.
+
+use std::time::Duration;
+
+use crate::deployment::RunSelection;
+use crate::plan::case::Case;
+use crate::plan::{Config, LinkLatency};
+use crate::rerun_command::Launcher;
+
+/// What a command of other runs has in common with the run that is described.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum CommandMatch {
+    /// All but what the command changes.
+    Exact,
+    /// Its workload and its families of faults: the plan itself was cut down, or written by hand, and no command draws it.
+    Approximate,
+}
+
+/// The command that draws this plan for another system or other seeds, or where none does, plans of its kind; `None` if an
+/// untrusted plan says of its faults what no command could.
+pub(super) fn command(case: &Case, system: &str, seeds: &str) -> Option<(CommandMatch, String)> {
+    let nemeses = case.registry.nemeses_named(&case.nemesis).ok()?;
+    let nemeses: Vec<&str> = nemeses.iter().map(|nemesis| nemesis.name).collect();
+    let config = infer_config(case);
+    let command_match = if config.is_some() { CommandMatch::Exact } else { CommandMatch::Approximate };
+    let size = config.as_ref().map(|config| (config.time_limit, config.rate, config.clients));
+    let deployment = case.deployment();
+    let runs = RunSelection { size, nemesis: &nemeses.join(","), seeds };
+    if let Some(line) = deployment.message_protocol().and_then(|protocol| protocol.command(&runs)) {
+        return Some((command_match, line));
+    }
+    let base_command =
+        format!("run {} --workload {} --nemesis {}", case.system_flags(system), case.workload.name, nemeses.join(","));
+    let caller = Launcher::for_system(system);
+    let flags = config.map(|config| config.flags(&case.registry)).unwrap_or_default();
+    Some((command_match, caller.run_command(&format!("{base_command}{flags}"), seeds)))
+}
+
+/// The configuration that a plan was drawn from; `None` if drawing does not give the plan.
+fn infer_config(case: &Case) -> Option<Config> {
+    let length_ms = case.length_ms.checked_sub(case.start_ms).filter(|length_ms| *length_ms > 0)?;
+    let (operations, active_ms) = measure_load(case);
+    let rate_for = |operations: u64| u32::try_from((operations * 1000 + active_ms / 2) / active_ms.max(1)).ok();
+    let config = Config {
+        system: case.system.name.into(),
+        workload: case.workload.name.into(),
+        nemesis: case.nemesis.clone(),
+        nodes: case.asked_nodes().len(),
+        clients: case.scripts.len(),
+        time_limit: Duration::from_millis(length_ms),
+        rate: rate_for(operations)?,
+        redis: case.redis,
+        beyond: false,
+        core: !case.dead.is_empty(),
+        latency: infer_latency(case),
+    };
+    // A gap between two operations is whole microseconds long, so that there may be one more than the rate says.
+    let with_lower_rate = Config { rate: rate_for(operations.saturating_sub(1))?, ..config.clone() };
+    let with_default_rate = Config { rate: Config::default().rate, ..config.clone() };
+    let with_seed_load =
+        Config { clients: config.clients, ..config.clone().with_default_load(case.seed, &case.registry) };
+    let total_operations = case.scripts.iter().map(Vec::len).sum::<usize>() as u64;
+    let with_average_rate = Config { rate: u32::try_from(total_operations * 1000 / length_ms).ok()?, ..config.clone() };
+    let with_unclaimed_faults = |config: &Config| Config { beyond: !case.swarm.is_empty(), ..config.clone() };
+    let candidates = [with_default_rate, with_seed_load, with_average_rate, config, with_lower_rate];
+    let unclaimed_candidates = candidates.each_ref().map(with_unclaimed_faults);
+    candidates.into_iter().chain(unclaimed_candidates).find(|config| {
+        Case::generate(case.seed, config, &case.registry).is_ok_and(|generated_case| generated_case.plan == case.plan)
+    })
+}
+
+/// How many operations there are, and for how long clients ask, in milliseconds: where they rest now and then, all gaps but the long ones.
+fn measure_load(case: &Case) -> (u64, u64) {
+    let mut times: Vec<u64> = case.scripts.iter().flatten().map(|planned| planned.at_ms).collect();
+    times.sort_unstable();
+    let mut gaps: Vec<u64> = times.windows(2).map(|pair| pair[1] - pair[0]).collect();
+    gaps.sort_unstable();
+    let max_gap_ms = gaps.get(gaps.len() / 2).map_or(0, |median| 4 * median + 1);
+    gaps.retain(|gap| *gap <= max_gap_ms);
+    (gaps.len() as u64, gaps.iter().sum())
+}
+
+/// The usual one, if all links are as if drawn from it, else the narrowest that has all.
+fn infer_latency(case: &Case) -> LinkLatency {
+    let default_range = LinkLatency::default();
+    let latencies_ms = || case.latencies.iter().map(|link| link.ms);
+    let (least_ms, most_ms) =
+        (latencies_ms().min().unwrap_or(default_range.least_ms), latencies_ms().max().unwrap_or(default_range.most_ms));
+    if least_ms >= default_range.least_ms && most_ms <= default_range.most_ms {
+        default_range
+    } else {
+        LinkLatency { least_ms, most_ms }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::registry::Registry;
+
+    #[test]
+    fn command_is_exact_for_a_generated_plan_and_approximate_for_an_edited_plan() {
+        for (workload, nemesis, core, seconds) in [
+            ("register", "partition", false, 3),
+            ("retarget", "swarm", true, 3),
+            ("register", "partition,lull", false, 5),
+        ] {
+            let time_limit = Duration::from_secs(seconds);
+            let config =
+                Config { workload: workload.into(), nemesis: nemesis.into(), time_limit, core, ..Config::default() };
+            let mut case = Case::generate(4, &config, &Registry::builtin()).unwrap();
+            let (command_match, command_line) = command(&case, "redis", "4").unwrap();
+            assert_eq!(command_match, CommandMatch::Exact);
+            assert!(
+                command_line.contains(&format!("--duration {seconds}s")) && command_line.contains("--core") == core,
+                "{command_line}"
+            );
+            assert!(
+                !command_line.contains("--nodes") && !command_line.contains("--rate"),
+                "default options must be omitted: {command_line}"
+            );
+            case.plan.scripts[0].pop();
+            let expected = format!("netsplit run redis --workload {workload} --nemesis {nemesis} --seed 4");
+            assert_eq!(command(&case, "redis", "4"), Some((CommandMatch::Approximate, expected)));
+        }
+    }
+}

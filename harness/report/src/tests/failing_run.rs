@@ -1,0 +1,27 @@
+//! Finds a failing run for tests of its report.
+
+use std::time::Duration;
+
+use netsplit_core::judge::signature::Signature;
+use netsplit_core::pipeline::Trial;
+use netsplit_core::plan::Config;
+use netsplit_core::plan::case::Case;
+use netsplit_core::registry::Registry;
+
+/// The run of the first seed that shows an anomaly.
+pub(crate) fn find_failing_run(system: &str, workload: &str, nemesis: &str) -> (Trial, Signature) {
+    let config = Config {
+        system: system.into(),
+        workload: workload.into(),
+        nemesis: nemesis.into(),
+        time_limit: Duration::from_secs(10),
+        ..Config::default()
+    };
+    let first_failure = (0..20).find_map(|seed| {
+        let case = Case::generate(seed, &config, &Registry::builtin()).expect("the config is valid");
+        let trial = Trial::run(case).expect("the simulation should run");
+        let signature = trial.signatures().into_iter().next()?;
+        Some((trial, signature))
+    });
+    first_failure.expect("the buggy variant should fail within a few seeds")
+}

@@ -1,0 +1,194 @@
+//! What faults do that a system does not promise to live with, and what it would take to promise it: described where a run is
+//! held to nothing under a family, in place of a way that the system's own rules leave open.
+
+use netsplit_runtime::system::description::Failure;
+
+use super::story::ReportContext;
+
+/// The families of faults of the run that explain what it shows and that the system does not promise to live with.
+pub(super) fn matching_failures(story: &ReportContext<'_>) -> Vec<&'static Failure> {
+    let unclaimed_families = story.case.unclaimed_families();
+    let has_occurred = |family: &str| story.case.schedule.iter().any(|step| step.fault.family() == family);
+    let anomaly = story.counterexample().map_or(STUCK, |(_, evidence)| evidence.anomaly.as_str());
+    let is_applicable = |(family, failure): &&(&str, Failure)| {
+        // what is said of nodes that stay down is not said of those that answer
+        let matches_anomaly = match failure.anomalies {
+            [] => !UNRESPONSIVE.contains(&anomaly),
+            anomalies => anomalies.contains(&anomaly),
+        };
+        unclaimed_families.contains(family) && has_occurred(family) && matches_anomaly
+    };
+    GENERIC_FAILURES.iter().filter(is_applicable).map(|(_, failure)| failure).collect()
+}
+
+/// What packets do that come twice, if nothing else happened, to a system that holds what it promises, but not under these: its
+/// own story is then of other faults.
+pub(super) fn duplication_failure(story: &ReportContext<'_>) -> Option<&'static Failure> {
+    let schedule = &story.case.schedule;
+    let is_only_duplication = !schedule.is_empty() && schedule.iter().all(|step| step.fault.family() == DUPLICATION);
+    let mut real_claims = story.case.system.claims.iter().filter(|claim| !claim.weakened).peekable();
+    let is_unclaimed = real_claims.peek().is_some() && real_claims.all(|claim| !claim.under.contains(&DUPLICATION));
+    let (_, failure) = GENERIC_FAILURES.iter().find(|(family, _)| *family == DUPLICATION)?;
+    (is_only_duplication && is_unclaimed).then_some(failure)
+}
+
+const DUPLICATION: &str = "duplication";
+
+/// A node did not come back.
+const STUCK: &str = "stuck";
+
+/// The failures in which nodes stop responding. A failure mode with an empty list of anomalies explains all other failures.
+const UNRESPONSIVE: &[&str] = &[STUCK, "unanswered", "unavailable"];
+
+const CHECKSUM_FIX: &str = "Protect every record with a checksum, and repair a damaged record from a replica (Alagappan et al., \
+     \"Protocol-Aware Recovery for Consensus-Based Storage\", FAST 2018).";
+/// Where a checksum has done its part.
+const REPAIR_FIX: &str = "Repair the damaged record from a replica, so that the node can start again (Alagappan et al., \
+     \"Protocol-Aware Recovery for Consensus-Based Storage\", FAST 2018).";
+const COST_OF_RECOVERY: &str = "Each record grows by a few bytes. Recovery must also distinguish a corrupted record from an incomplete \
+     write, because truncating a corrupted record loses acknowledged writes.";
+
+pub(super) const GENERIC_FAILURES: &[(&str, Failure)] = &[
+    (
+        DUPLICATION,
+        Failure {
+            anomalies: &[],
+            steps: &[
+                "[if duplication] The network delivers a packet twice, which duplicates a request from one node to \
+                 another.",
+                "The receiver treats the duplicate as a new request. It applies the request twice, or rejects \
+                 the duplicate because it has already applied the original.",
+                "The response to the duplicate can arrive first, so the client receives the wrong outcome.",
+            ],
+            remedy: "Give every request a unique ID (an idempotency key, or a client session in Raft), and remember \
+                 its outcome for as long as a duplicate can arrive.",
+            variant: Some("raft"),
+            cost: "The outcomes use memory, and the system needs a rule for when to discard them.",
+        },
+    ),
+    (
+        "amnesia",
+        Failure {
+            anomalies: &[],
+            steps: &[
+                "A machine loses its disk and restarts with an empty disk under the same name.",
+                "Data that existed only on that disk is lost. The node also forgets its votes and the writes \
+                 that it acknowledged as part of a majority.",
+                "The other nodes still rely on a machine that has forgotten its state. Acknowledged writes \
+                 disappear, or a unique value is issued twice.",
+            ],
+            remedy: "Treat a node with an empty disk as a new member. It must not vote or serve requests until it \
+                 has caught up with a majority (Liskov & Cowling, \"Viewstamped Replication Revisited\", 2012, \
+                 section 4.3). Replicate all data that exists on only one machine.",
+            variant: None,
+            cost: "The cluster has one voter fewer until the new member has caught up. A node must also \
+                 distinguish a lost disk from its first start.",
+        },
+    ),
+    (
+        "lying-sync",
+        Failure {
+            anomalies: &[],
+            steps: &[
+                "A disk reports a successful sync while the data is still only in its cache.",
+                "The system trusts the disk and acknowledges the write.",
+                "[if power-loss] A power loss clears the cache, so the acknowledged write is missing after the \
+                 restart.",
+            ],
+            remedy: "Use disks with power-loss protection, or replicate to machines with independent power. \
+                 Software cannot detect such a disk before the power fails.",
+            variant: None,
+            cost: "This requires better hardware, or the extra messages and latency of replication.",
+        },
+    ),
+    (
+        "bit-flip",
+        Failure {
+            anomalies: &[STUCK],
+            steps: &[
+                "While a process is down, one bit on its disk is flipped.",
+                "A checksum covers the bit. The process detects the corruption at startup and refuses to start, \
+                 so that it does not serve corrupted data.",
+            ],
+            remedy: REPAIR_FIX,
+            variant: None,
+            cost: "Recovery must distinguish a corrupted record from an incomplete write, and another machine \
+                 must have a copy of the record.",
+        },
+    ),
+    (
+        "bit-flip",
+        Failure {
+            anomalies: &[],
+            steps: &[
+                "While a process is down, one bit on its disk is flipped.",
+                "No checksum covers the bit, so the process loads the corrupted data and serves it.",
+            ],
+            remedy: CHECKSUM_FIX,
+            variant: None,
+            cost: COST_OF_RECOVERY,
+        },
+    ),
+    (
+        "failed-sync",
+        Failure {
+            anomalies: UNRESPONSIVE,
+            steps: &[
+                "A sync fails, so the node cannot know which recent writes are durable. Retrying does not help, \
+                 because the next sync succeeds without writing the lost data (Rebello et al., \"Can \
+                 Applications Recover from fsync Failures?\", USENIX ATC 2020).",
+                "The node rejects every request that needs the disk, even after the disk has recovered.",
+            ],
+            remedy: "Exit when a sync fails, and recover from the data that is actually on disk.",
+            variant: None,
+            cost: "The node must restart, and its peers must cover for it in the meantime.",
+        },
+    ),
+    (
+        "disk-full",
+        Failure {
+            anomalies: UNRESPONSIVE,
+            steps: &[
+                "A disk is full, so the node cannot store new data.",
+                "Writes are rejected or left incomplete. A node that must write during startup cannot start.",
+            ],
+            remedy: "Reserve enough disk space for the node to reject writes cleanly, free up space and restart.",
+            variant: None,
+            cost: "The reserved space is normally unused, and every write path must handle a partial write.",
+        },
+    ),
+    (
+        "slow-disk",
+        Failure {
+            anomalies: UNRESPONSIVE,
+            steps: &[
+                "Every sync is slow, and each durable write waits for a sync.",
+                "Requests queue up until the clients time out without learning the outcome.",
+            ],
+            remedy: "Sync all waiting writes together (group commit), and immediately reject requests that cannot \
+                 complete in time.",
+            variant: None,
+            cost: "Requests wait for their batch, and some requests that would have succeeded are rejected.",
+        },
+    ),
+];
+
+#[cfg(test)]
+mod tests {
+    use netsplit_nemesis::{DiskFaultKind, Fault, Step};
+
+    use super::*;
+    use crate::Report;
+    use crate::tests::failing_run::find_failing_run;
+
+    #[test]
+    fn a_slow_disk_does_not_explain_a_stale_read() {
+        let (mut trial, _) = find_failing_run("redis-stale-cache", "register", "none");
+        let fault = Fault::Disk { hosts: vec!["n1".to_owned().into()], trouble: DiskFaultKind::Slow(100) };
+        trial.case.plan.schedule = vec![Step { id: 1, at_ms: 400, lasts_ms: 200, mid_sync: false, fault }];
+        assert!(trial.case.unclaimed_families().contains(&"slow-disk"));
+        let (case, recording, results) = (&trial.case, &trial.recording, &trial.results);
+        let story = ReportContext::new(&Report { case, recording, results, replay: "", frequency: None });
+        assert_eq!(matching_failures(&story), Vec::<&Failure>::new());
+    }
+}

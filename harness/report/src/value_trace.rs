@@ -1,0 +1,314 @@
+//! Traces a missing value through the states that nodes report: which nodes had it, and when they lost it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+use std::time::Duration;
+
+use netsplit_checker::{Evidence, Operation, Value};
+use netsplit_runtime::annotations::Role;
+use netsplit_runtime::node::monitor::states::{NodeState, StateChange};
+
+use super::headline::MAX_REASON_CHARS;
+use super::story::ReportContext;
+use super::words;
+
+/// Maximum number of elections that are mentioned. The latest elections are kept.
+const MAX_ELECTIONS: usize = 2;
+
+/// A statement about node state that the recording supports.
+#[derive(Debug)]
+pub(super) struct Fact<'r> {
+    /// The time to which the statement refers.
+    pub(super) at: Duration,
+    /// The statement.
+    pub(super) kind: FactKind<'r>,
+}
+
+/// The kinds of [`Fact`]. "The value" is the value that the anomalous read should have returned.
+#[derive(Debug)]
+pub(super) enum FactKind<'r> {
+    /// Exactly these running nodes held the value when the write was acknowledged.
+    Acknowledged { write: u64, holders: Vec<&'r str> },
+    /// The node reported a leading role that differs from its previous role.
+    Elected { node: &'r str, role: String },
+    /// The last running nodes that held the value discarded it or stopped, all at the same time. No node held it again
+    /// before the read ended.
+    Dropped { nodes: Vec<&'r str>, has_stopped: bool },
+    /// The node that served the read had not finished loading its data when the read started.
+    Starting { read: u64, node: &'r str },
+    /// These nodes held the value when the read started, and `node` did not hold it at any time during the read.
+    Behind { read: u64, write: u64, node: &'r str, holders: Vec<&'r str> },
+}
+
+impl fmt::Display for Fact<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let at = words::format_timestamp(self.at);
+        match &self.kind {
+            FactKind::Acknowledged { write, holders } => {
+                let only = if holders.len() == 1 { "only " } else { "" };
+                write!(
+                    f,
+                    "At {at}, when #{write} was acknowledged, {only}{} had applied it.",
+                    words::format_list(holders)
+                )
+            }
+            FactKind::Elected { node, role } => write!(f, "At {at}, {node} became {role}."),
+            FactKind::Dropped { nodes, has_stopped: true } => {
+                write!(f, "At {at}, {} went down. No other running node had the write.", words::format_list(nodes))
+            }
+            FactKind::Dropped { nodes, has_stopped: false } => {
+                write!(f, "At {at}, {} discarded the write. No other running node had it.", words::format_list(nodes))
+            }
+            FactKind::Starting { read, node } => {
+                write!(f, "When #{read} was sent, {node} was still starting and had not finished loading its data.")
+            }
+            FactKind::Behind { read, write, node, holders } => {
+                let holders = words::format_list(holders);
+                write!(
+                    f,
+                    "At {at}, when #{read} started, the value of #{write} was visible on {holders} but not on {node}."
+                )
+            }
+        }
+    }
+}
+
+/// Returns the facts as sentences, or `None` if the nodes reported nothing relevant.
+pub(super) fn describe_facts(story: &ReportContext<'_>) -> Option<String> {
+    let (_, facts) = facts(story)?;
+    Some(facts.iter().map(Fact::to_string).collect::<Vec<_>>().join(" "))
+}
+
+/// Returns the missing value and the facts about it in chronological order.
+pub(super) fn facts<'r>(story: &'r ReportContext<'_>) -> Option<(String, Vec<Fact<'r>>)> {
+    let (_, evidence) = story.counterexample()?;
+    let read = story.operation(evidence.culprit?)?;
+    let (value, mut facts) = trace_value(story, evidence, read).unwrap_or_default();
+    facts.extend(startup_fact(story, read));
+    facts.sort_by_key(|fact| fact.at);
+    (!facts.is_empty()).then_some((value, facts))
+}
+
+/// Returns a fact if the node that served `read` last reported that it was starting.
+fn startup_fact<'r>(story: &'r ReportContext<'_>, read: &Operation<'_>) -> Option<Fact<'r>> {
+    let (at, node) = (read.invocation.time, read.invocation.node.as_deref()?);
+    let is_role_change = |state: &&NodeState| *state.node == *node && !matches!(state.says, StateChange::Holds(..));
+    let latest = story.states().iter().filter(is_role_change).rfind(|state| state.at <= at)?;
+    let StateChange::Role(role) = &latest.says else { return None };
+    // A node that finished loading during the read may have served the read from its loaded data.
+    let is_unchanged = !story
+        .states()
+        .iter()
+        .filter(is_role_change)
+        .any(|later_state| at < later_state.at && later_state.at <= story.end_time(read));
+    (is_unchanged && *story.recording.role(role)? == Role::starting())
+        .then(|| Fact { at, kind: FactKind::Starting { read: read.index(), node: &latest.node } })
+}
+
+/// Returns the value that `read` missed, and the facts about the nodes that held the value.
+fn trace_value<'r>(
+    story: &'r ReportContext<'_>,
+    evidence: &Evidence,
+    read: &Operation<'_>,
+) -> Option<(String, Vec<Fact<'r>>)> {
+    let write = match evidence.anomaly.as_str() {
+        "lost" => story.missed_write(evidence)?,
+        "stale-read" => find_missed_write(story, evidence)?,
+        _ => return None,
+    };
+    let value = value_text(&write.invocation.value)?;
+    // A register loses a value legitimately when another write replaces it.
+    let may_be_replaced = evidence.anomaly == "stale-read" && has_later_write(story, write, read);
+    let loss = if may_be_replaced { None } else { trace_lost_value(story, write, read, &value) };
+    let facts = loss.or_else(|| Some(vec![lagging_node_fact(story, write, read, &value)?]))?;
+    Some((value, facts))
+}
+
+/// Returns the last error of the first node that failed to recover, if no checker found a violation.
+pub(super) fn last_error(story: &ReportContext<'_>) -> Option<String> {
+    let stuck = story.results.stuck.first().filter(|_| story.counterexample().is_none())?;
+    Some(format!(
+        "The last request to {} failed: {}.",
+        stuck.node,
+        words::truncate_to(stuck.reason.trim_end(), MAX_REASON_CHARS)
+    ))
+}
+
+/// Returns the acknowledged write of the only value that a stale read could legally return.
+fn find_missed_write<'s, 'a>(story: &'s ReportContext<'a>, evidence: &Evidence) -> Option<&'s Operation<'a>> {
+    let [legal_value] = evidence.legal.as_slice() else { return None };
+    // Concurrent writes have no newest value, so the nodes' copies do not explain the read.
+    if has_concurrent_writes(story, evidence) {
+        return None;
+    }
+    let mut operations = evidence.operations.iter().filter_map(|&index| story.operation(index));
+    operations.rfind(|write| words::outcome_class(write) == "ok" && write.invocation.value.to_string() == *legal_value)
+}
+
+/// Returns whether another write to the same key may have taken effect after `write` and before `read` ended.
+fn has_later_write(story: &ReportContext<'_>, write: &Operation<'_>, read: &Operation<'_>) -> bool {
+    let mut other_writes =
+        story.operations.iter().filter(|other| other.index() != write.index() && other.f() != "read");
+    other_writes.any(|other| {
+        other.invocation.key == write.invocation.key
+            && words::outcome_class(other) != "fail"
+            && other.invocation.time <= story.end_time(read)
+            && story.end_time(other) > write.invocation.time
+    })
+}
+
+/// Traces an acknowledged value that no running node holds when the read ends.
+fn trace_lost_value<'r>(
+    story: &'r ReportContext<'_>,
+    write: &Operation<'_>,
+    read: &Operation<'_>,
+    value: &str,
+) -> Option<Vec<Fact<'r>>> {
+    let (ack_time, read_end) = (write.completion?.time, story.end_time(read));
+    let mut copies = ValueCopies::default();
+    let (mut holders, mut losses) = (BTreeSet::new(), Vec::new());
+    let mut roles: BTreeMap<&str, &str> = BTreeMap::new();
+    let mut elections: Vec<(Duration, &str, String)> = Vec::new();
+    for state in story.states().iter().filter(|state| state.at <= read_end) {
+        let was_held = copies.holders().contains(&*state.node);
+        copies.apply_report(&state.node, &state.says, value);
+        if let StateChange::Role(role) = &state.says
+            && roles.insert(&state.node, role) != Some(role)
+            && let Some(role) = story.recording.role(role).filter(|role| role.is_leader)
+        {
+            let term = role.term.map(|(term_label, number)| format!(" ({term_label} {number})")).unwrap_or_default();
+            elections.push((state.at, &state.node, format!("{}{term}", role.name)));
+        }
+        if state.at <= ack_time {
+            holders = copies.holders();
+        } else if was_held && !copies.holders().contains(&*state.node) {
+            losses.push(state);
+        }
+    }
+    let drop_fact = final_loss_fact(story, &losses).filter(|_| copies.holders().is_empty() && !holders.is_empty())?;
+    // An initial leader, or a leader that has the value, does not explain the loss.
+    elections.retain(|(at, node, _)| !holders.contains(node) && *at <= drop_fact.at && !at.is_zero());
+    elections.reverse();
+    elections.dedup_by_key(|(_, node, _)| *node);
+    elections.truncate(MAX_ELECTIONS);
+    let recent_elections = elections.into_iter().rev();
+    let mut facts: Vec<Fact<'_>> =
+        recent_elections.map(|(at, node, role)| Fact { at, kind: FactKind::Elected { node, role } }).collect();
+    let kind = FactKind::Acknowledged { write: write.index(), holders: holders.into_iter().collect() };
+    facts.insert(facts.partition_point(|fact| fact.at <= ack_time), Fact { at: ack_time, kind });
+    facts.push(drop_fact);
+    Some(facts)
+}
+
+/// Describes the latest `losses`, which are the reports with which nodes gave up the value, in chronological order.
+fn final_loss_fact<'r>(story: &ReportContext<'_>, losses: &[&'r NodeState]) -> Option<Fact<'r>> {
+    let last = losses.last()?;
+    let (at, has_stopped) = (last.at, last.says == StateChange::Nothing);
+    let final_losses = || losses.iter().filter(|loss| loss.at == at);
+    // The time of a stop is known only if a fault caused it.
+    let has_known_time = |loss: &NodeState| !has_stopped || story.stop_times(&loss.node).contains(&at);
+    let nodes: BTreeSet<&str> = final_losses().map(|loss| &*loss.node).collect();
+    final_losses()
+        .all(|loss| (loss.says == StateChange::Nothing) == has_stopped && has_known_time(loss))
+        .then(|| Fact { at, kind: FactKind::Dropped { nodes: nodes.into_iter().collect(), has_stopped } })
+}
+
+/// Finds the nodes that held a value which the node that served the read lacked.
+fn lagging_node_fact<'r>(
+    story: &'r ReportContext<'_>,
+    write: &Operation<'_>,
+    read: &Operation<'_>,
+    value: &str,
+) -> Option<Fact<'r>> {
+    let (read_start, read_end) = (read.invocation.time, read.completion?.time);
+    let states = story.states();
+    // A node that never reports a value may have no storage of its own.
+    let served_read = |node: &str| read.invocation.node.as_deref() == Some(node);
+    let node =
+        &*states.iter().find(|state| served_read(&state.node) && matches!(state.says, StateChange::Holds(..)))?.node;
+    let mut copies = ValueCopies::default();
+    let mut holders = BTreeSet::new();
+    for state in states.iter().filter(|state| state.at <= read_end) {
+        copies.apply_report(&state.node, &state.says, value);
+        if state.at <= read_start {
+            holders = copies.holders();
+        }
+        if state.at >= read_start && copies.holders().contains(node) {
+            return None;
+        }
+    }
+    if holders.is_empty() || holders.contains(node) {
+        return None;
+    }
+    let holders = holders.into_iter().collect();
+    Some(Fact { at: read_start, kind: FactKind::Behind { read: read.index(), write: write.index(), node, holders } })
+}
+
+/// Returns whether two writes of the counterexample overlap in time.
+fn has_concurrent_writes(story: &ReportContext<'_>, evidence: &Evidence) -> bool {
+    let operations = evidence.operations.iter().filter_map(|&index| story.operation(index));
+    let mut writes: Vec<_> = operations.filter(|operation| operation.f() != "read").collect();
+    writes.sort_by_key(|write| write.invoked_at);
+    writes.windows(2).any(|pair| pair[0].completed_at.is_none_or(|end| end > pair[1].invoked_at))
+}
+
+fn value_text(value: &Value) -> Option<String> {
+    value.as_text().map(str::to_owned).or_else(|| (!value.is_nil()).then(|| value.to_string()))
+}
+
+/// The nodes that say what they hold, each with the keys under which they hold a value.
+#[derive(Default)]
+struct ValueCopies<'r>(BTreeMap<&'r str, BTreeSet<&'r str>>);
+
+impl<'r> ValueCopies<'r> {
+    fn apply_report(&mut self, node: &'r str, report: &'r StateChange, value: &str) {
+        let keys = self.0.entry(node).or_default();
+        match report {
+            StateChange::Nothing => keys.clear(),
+            StateChange::Holds(key, Some(stored_value)) if contains_word(stored_value, value) => _ = keys.insert(key),
+            StateChange::Holds(key, _) => _ = keys.remove(key.as_str()),
+            StateChange::Role(_) => {}
+        }
+    }
+
+    fn holders(&self) -> BTreeSet<&'r str> {
+        self.0.iter().filter(|(_, keys)| !keys.is_empty()).map(|(node, _)| *node).collect()
+    }
+}
+
+/// Whether a value stands in a text, and not only as the beginning or the end of another.
+pub(super) fn contains_word(text: &str, value: &str) -> bool {
+    let is_word_char = |c: Option<char>| c.is_some_and(char::is_alphanumeric);
+    !value.is_empty()
+        && text.match_indices(value).any(|(offset, _)| {
+            !is_word_char(text[..offset].chars().next_back())
+                && !is_word_char(text[offset + value.len()..].chars().next())
+        })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn matches_only_whole_values() {
+        for (text, expected) in [("…/42", true), ("[\"…/42\", 1]", true), ("…/421", false), ("", false)] {
+            assert_eq!(contains_word(text, "…/42"), expected, "{text}");
+        }
+    }
+
+    #[test]
+    fn a_stopped_node_holds_no_value_until_it_reports_it_again() {
+        let mut copies = ValueCopies::default();
+        let says = [
+            StateChange::Holds("a".into(), Some("x".into())),
+            StateChange::Nothing,
+            StateChange::Holds("b".into(), Some("x".into())),
+        ];
+        let holders = says.each_ref().map(|says| {
+            copies.apply_report("n1", says, "x");
+            copies.holders().len()
+        });
+        assert_eq!(holders, [1, 0, 1]);
+    }
+}

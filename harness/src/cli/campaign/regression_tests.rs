@@ -1,0 +1,57 @@
+//! What a project knows: its accepted findings and its kept capsules, where they are, and keeping them anew.
+
+use std::path::{Path, PathBuf};
+
+use super::super::{CliError, print_info};
+use crate::registry::Registry;
+use crate::report::count;
+use netsplit_campaign::accepted::{self, KnownIssue};
+use netsplit_campaign::regressions::{self, DEFAULT_DIR, RegressionStatus};
+
+/// The folder of the kept capsules; `None` if none was named, and there is none of the usual name.
+pub(super) fn resolve_dir(explicit_path: Option<&Path>) -> Result<Option<PathBuf>, CliError> {
+    match explicit_path {
+        Some(dir) if dir.is_dir() => Ok(Some(dir.to_owned())),
+        Some(dir) => Err(CliError::usage(format!("--regressions: {} is not a directory", dir.display()))),
+        None => Ok(Some(PathBuf::from(DEFAULT_DIR)).filter(|dir| dir.is_dir())),
+    }
+}
+
+/// The accepted findings; none if no file was named, and there is none of the usual name.
+pub(in crate::cli) fn read_known_issues(explicit_path: Option<&Path>) -> Result<Vec<KnownIssue>, CliError> {
+    let default_path = Path::new(accepted::DEFAULT_FILE);
+    let file = explicit_path.or_else(|| default_path.is_file().then_some(default_path));
+    Ok(file.map(accepted::read).transpose()?.unwrap_or_default())
+}
+
+/// Renews those whose run is another one and whose bug does not show.
+pub(super) fn renew(dir: Option<&Path>, registry: &Registry, jobs: usize) -> Result<u8, CliError> {
+    let Some(dir) = dir else {
+        return Err(CliError::usage(format!("directory {DEFAULT_DIR} not found; specify one with --regressions DIR")));
+    };
+    let mut skipped_count = 0;
+    for file in list_capsules(dir)? {
+        let name = file.display();
+        let renewed = regressions::renew(&file, registry, jobs);
+        if renewed.map_err(|error| CliError::internal(format!("{name}: {error}")))?.is_some() {
+            print_info(&format!("renewed  {name}"));
+            continue;
+        }
+        let replay_result = regressions::replay(&file, registry, jobs, &|| ());
+        if replay_result.kept != RegressionStatus::Same {
+            skipped_count += 1;
+            print_info(&format!("skipped  {name}: {}", replay_result.why));
+        }
+    }
+    if skipped_count == 0 {
+        return Ok(0);
+    }
+    Err(CliError::internal(format!(
+        "cannot renew {}; fix the bug, or replace or delete the capsule file",
+        count(skipped_count, "regression test")
+    )))
+}
+
+fn list_capsules(dir: &Path) -> Result<Vec<PathBuf>, CliError> {
+    regressions::list_capsules(dir).map_err(|error| CliError::internal(format!("{}: {error}", dir.display())))
+}

@@ -1,0 +1,99 @@
+//! The short way of large histories that are plain: most of the time and the memory of a check is the history as such.
+
+use std::fs::File;
+use std::io::{BufReader, Read};
+use std::path::Path;
+
+use netsplit_checker::Verdict;
+use netsplit_checker::formats::{self, Format};
+use netsplit_checker::history::compact::HistorySize;
+use netsplit_checker::judge::compact;
+use netsplit_checker::judge::{self, Judgement};
+use netsplit_checker::linearizable::{Engine, is_disagreement};
+use netsplit_checker::models::Options;
+use netsplit_checker::txn::Model;
+
+use super::check::print_warnings;
+use super::limits;
+
+/// The verdict on a file, and how much there was to judge; `None` where [`read`](super::check::read) has to look at it, which
+/// then begins anew.
+pub(super) fn try_check(
+    path: &Path,
+    model: &str,
+    init: Option<&str>,
+    format: Option<Format>,
+    options: Options,
+) -> Option<(Judgement, HistorySize)> {
+    if let Some(judgement) = try_check_appends(path, model, init, format, options) {
+        return Some(judgement);
+    }
+    if let Some(judgement) = try_check_sessions(path, model, init, format) {
+        return Some(judgement);
+    }
+    if options.engine != Engine::Own || !compact::supports_model(model) || !path.is_file() {
+        return None;
+    }
+    let compact = limits::read_plain(BufReader::new(File::open(path).ok()?), format)?;
+    let judgement = compact::judge(model, init, &compact, options)?;
+    // what contradicts a table may be its clocks, which the long way looks at
+    let is_reliable = !judgement.verdict.is_invalid() || !is_csv(path, format) || !compact.has_read_before_write();
+    let is_final = is_reliable && !is_disagreement(&judgement.verdict);
+    is_final.then(|| {
+        print_warnings(path, &Vec::from_iter(compact::assumption_warning(model, init, &compact)));
+        (judgement, compact.size())
+    })
+}
+
+/// The same of transactions on lists. Where some contradict each other, only what touches their lists is read again and judged.
+fn try_check_appends(
+    path: &Path,
+    model: &str,
+    init: Option<&str>,
+    format: Option<Format>,
+    options: Options,
+) -> Option<(Judgement, HistorySize)> {
+    let (kind, level) = model.split_once('/').map_or((model, None), |(kind, level)| (kind, Some(level)));
+    if kind != "list-append"
+        || init.is_some()
+        || level.is_some_and(|level| Model::from_name(level).is_none())
+        || !path.is_file()
+    {
+        return None;
+    }
+    let open = || File::open(path).map(BufReader::new).ok();
+    let appends = limits::read_plain_appends(open()?, format)?;
+    let size = appends.size();
+    let conflicting_lists = appends.anomalous_keys()?;
+    if conflicting_lists.is_empty() {
+        let levels = || Model::ALL.iter().map(|level| (level.name(), Verdict::VALID)).collect();
+        return Some((Judgement { verdict: Verdict::VALID, levels: levels(), proven: levels() }, size));
+    }
+    let history = limits::read_plain_appends_to(&conflicting_lists, open()?, format)?;
+    judge::judge(model, None, &history, options).ok().map(|judgement| (judgement, size))
+}
+
+/// The same of sessions of reads and writes.
+fn try_check_sessions(
+    path: &Path,
+    model: &str,
+    init: Option<&str>,
+    format: Option<Format>,
+) -> Option<(Judgement, HistorySize)> {
+    if !model.starts_with("rw-register(session)/") || !path.is_file() {
+        return None;
+    }
+    let (sessions, assumption) = limits::read_plain_sessions(BufReader::new(File::open(path).ok()?), format)?;
+    let judgement = judge::plain_sessions(model, init, &sessions)?;
+    print_warnings(path, &Vec::from_iter(assumption.map(str::to_owned)));
+    Some((judgement, sessions.size()))
+}
+
+fn is_csv(path: &Path, format: Option<Format>) -> bool {
+    let looks_like_csv = || {
+        let mut prefix = Vec::new();
+        let read_result = File::open(path).and_then(|file| file.take(1 << 12).read_to_end(&mut prefix));
+        read_result.is_ok() && formats::detect(&prefix) == Some(Format::Csv)
+    };
+    format.map_or_else(looks_like_csv, |format| format == Format::Csv)
+}

@@ -1,0 +1,152 @@
+//! Both Redises behind one face, and replies made comparable.
+
+use super::server::{Conn, RedisServer};
+use bytes::{Bytes, BytesMut};
+use netsplit_systems::redis::{Engine, Session, encode_request};
+use redis_protocol::resp2::decode::decode_bytes;
+use redis_protocol::resp2::types::BytesFrame;
+
+use super::generate::{KEYS, SESSION_COUNT};
+
+/// Starts a real server. Panics with an installation hint if `redis-server` is missing.
+pub(crate) fn start_server_or_skip() -> RedisServer {
+    RedisServer::start_temporary().unwrap_or_else(|error| panic!("{error}"))
+}
+
+/// Something that answers requests with the bytes of a reply.
+pub(crate) trait Redis {
+    fn execute(&mut self, session: usize, request: &[Bytes]) -> Bytes;
+}
+
+/// The embedded engine, its sessions and its log.
+#[derive(Default)]
+pub(crate) struct EmbeddedRedis {
+    pub(crate) engine: Engine,
+    pub(crate) log: Vec<u8>,
+    sessions: [Session; SESSION_COUNT],
+}
+
+impl EmbeddedRedis {
+    pub(crate) fn from_engine(engine: Engine) -> EmbeddedRedis {
+        EmbeddedRedis { engine, ..EmbeddedRedis::default() }
+    }
+}
+
+impl Redis for EmbeddedRedis {
+    fn execute(&mut self, session: usize, request: &[Bytes]) -> Bytes {
+        let response = self.engine.execute(&mut self.sessions[session], request);
+        self.log.extend_from_slice(&response.log);
+        let mut encoded_reply = BytesMut::new();
+        response.reply.encode(&mut encoded_reply);
+        encoded_reply.freeze()
+    }
+}
+
+/// Connections to a real server, new ones for each case.
+pub(crate) struct RealRedis([Conn; SESSION_COUNT]);
+
+impl RealRedis {
+    pub(crate) fn connect(server: &RedisServer) -> RealRedis {
+        RealRedis(std::array::from_fn(|_| server.connect().expect("the server runs")))
+    }
+
+    pub(crate) fn connect_and_flush(server: &RedisServer) -> RealRedis {
+        let mut real = RealRedis::connect(server);
+        assert_eq!(real.execute(0, &["flushall".into()]), "+OK\r\n");
+        real
+    }
+}
+
+impl Redis for RealRedis {
+    fn execute(&mut self, session: usize, request: &[Bytes]) -> Bytes {
+        let mut encoded_request = BytesMut::new();
+        encode_request(request, &mut encoded_request);
+        self.0[session].send_requests(&encoded_request).expect("the real Redis responds").into()
+    }
+}
+
+/// What both must agree on, whatever the order that their members are stored in.
+#[derive(Debug, PartialEq)]
+pub(crate) enum NormalizedReply {
+    Exact(Bytes),
+    Sorted(String),
+}
+
+/// Knows what a session has queued, so that the replies inside an `EXEC` can be sorted too.
+#[derive(Default)]
+pub(crate) struct ReplyNormalizer {
+    queued_requests: Vec<Vec<Bytes>>,
+}
+
+impl ReplyNormalizer {
+    pub(crate) fn normalize(&mut self, request: &[Bytes], reply: &Bytes) -> NormalizedReply {
+        let name = request[0].to_ascii_lowercase();
+        if reply == "+QUEUED\r\n" {
+            self.queued_requests.push(request.to_vec());
+        }
+        let needs_sorting = if name == b"exec" && reply.starts_with(b"*") && reply != "*-1\r\n" {
+            self.queued_requests.iter().any(|request| is_unordered(request))
+        } else {
+            is_unordered(request) && reply.starts_with(b"*")
+        };
+        let normalized_reply = if needs_sorting {
+            let (frame, _) = decode_bytes(reply).expect("RESP2").expect("a whole reply");
+            NormalizedReply::Sorted(self.format_sorted(request, frame))
+        } else {
+            NormalizedReply::Exact(reply.clone())
+        };
+        // A refused DISCARD or nested MULTI leaves the queue; a refused EXEC does not.
+        let clears_queue = [&b"multi"[..], b"discard", b"reset"].contains(&name.as_slice());
+        if name == b"exec" || (clears_queue && !reply.starts_with(b"-")) {
+            self.queued_requests.clear();
+        }
+        normalized_reply
+    }
+
+    fn format_sorted(&self, request: &[Bytes], frame: BytesFrame) -> String {
+        let BytesFrame::Array(mut members) = frame else { return format!("{frame:?}") };
+        if request[0] == "hello" {
+            // The number of the connection, which is Redis's own affair.
+            members[7] = BytesFrame::Null;
+            return format!("{members:?}");
+        }
+        if is_unordered(request) {
+            let entry_width = if request[0].eq_ignore_ascii_case(b"hgetall") { 2 } else { 1 };
+            let mut members: Vec<_> = members.chunks(entry_width).map(|entry| format!("{entry:?}")).collect();
+            members.sort();
+            return format!("{members:?}");
+        }
+        let replies = members.into_iter().zip(&self.queued_requests);
+        let replies: Vec<_> = replies
+            .map(
+                |(reply, request)| {
+                    if is_unordered(request) { self.format_sorted(request, reply) } else { format!("{reply:?}") }
+                },
+            )
+            .collect();
+        format!("{replies:?}")
+    }
+}
+
+/// Replies that may differ where no client may look.
+fn is_unordered(request: &[Bytes]) -> bool {
+    let unordered_commands = ["hgetall", "hkeys", "hvals", "smembers", "keys", "hello"];
+    unordered_commands.iter().any(|name| request[0].eq_ignore_ascii_case(name.as_bytes()))
+}
+
+/// Everything that a Redis holds.
+pub(crate) fn dump(redis: &mut impl Redis) -> Vec<(Vec<Bytes>, NormalizedReply)> {
+    let read_commands = ["type", "get", "hgetall", "smembers", "lrange"];
+    let queries = KEYS.iter().flat_map(|key| read_commands.map(|name| (name, *key)));
+    queries
+        .map(|(name, key)| {
+            let mut request = vec![Bytes::from(name), Bytes::from(key)];
+            if name == "lrange" {
+                request.extend(["0".into(), "-1".into()]);
+            }
+            let reply = redis.execute(0, &request);
+            let normalized_reply = ReplyNormalizer::default().normalize(&request, &reply);
+            (request, normalized_reply)
+        })
+        .collect()
+}

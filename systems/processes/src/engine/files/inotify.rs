@@ -1,0 +1,66 @@
+//! `inotify`: programs learn of new and changed files, in the order in which these came.
+
+use std::fs;
+use std::os::unix::fs::MetadataExt;
+
+use crate::engine::Engine;
+use crate::engine::calls::{Action, Call, CallError};
+
+/// An event: the watch, what happened, a number, and how long the name is that follows.
+const EVENT_BYTES: usize = 16;
+
+impl Engine {
+    /// A program wants to know what happens to a file.
+    pub(super) fn handle_inotify_add_watch(&mut self, call: &Call) -> Result<Action, CallError> {
+        let translated = self.translate_paths(call)?;
+        if let [Some(file), _] = &translated.files
+            && let Ok(metadata) = file.path().symlink_metadata()
+            && !metadata.is_dir()
+        {
+            self.node(call).disk.watched.insert(metadata.ino());
+        }
+        Ok(translated.action())
+    }
+}
+
+/// Whether this descriptor tells of files.
+pub(crate) fn is_inotify_fd(call: &Call, fd: i32) -> bool {
+    let link = fs::read_link(format!("/proc/{}/fd/{fd}", call.tid));
+    link.is_ok_and(|link| link.as_os_str() == "anon_inode:inotify")
+}
+
+/// A program read events. The number that joins the two of a renamed file counts those of the whole machine.
+pub(crate) fn rewrite_inotify_cookies(engine: &mut Engine, call: &Call, result: i64) -> Result<i64, CallError> {
+    let Ok(count) = usize::try_from(result) else { return Ok(result) };
+    let mut events = call.memory().read_bytes(call.args[1], count)?;
+    let mut offset = 0;
+    while let Some(event) = events.get_mut(offset..offset + EVENT_BYTES) {
+        let read_u32 = |field_offset: usize| {
+            u32::from_le_bytes(event[field_offset..field_offset + 4].try_into().expect("4 bytes"))
+        };
+        let (cookie, name_length) = (read_u32(8), read_u32(12));
+        if cookie != 0 {
+            event[8..12].copy_from_slice(&engine.node(call).disk.renames.virtual_cookie(cookie).to_le_bytes());
+        }
+        offset += EVENT_BYTES + name_length as usize;
+    }
+    call.memory().write(call.args[1], &events)?;
+    Ok(result)
+}
+
+/// The numbers of renamed files, as programs see them.
+#[derive(Debug, Default)]
+pub(crate) struct RenameCookies {
+    last_cookie: u32,
+    host_cookie: u32,
+}
+
+impl RenameCookies {
+    /// The two events of one file follow one another.
+    fn virtual_cookie(&mut self, host_cookie: u32) -> u32 {
+        if self.host_cookie != host_cookie {
+            (self.last_cookie, self.host_cookie) = (self.last_cookie + 1, host_cookie);
+        }
+        self.last_cookie
+    }
+}

@@ -1,0 +1,340 @@
+//! `stat` and its relatives: numbers, times and sizes that are the same in every run, whatever the real disk is.
+
+use std::collections::BTreeMap;
+use std::ffi::OsStr;
+use std::fs;
+use std::os::unix::ffi::OsStrExt;
+use std::os::unix::fs::MetadataExt;
+use std::path::PathBuf;
+use std::sync::LazyLock;
+use std::time::Duration;
+
+use nix::errno::Errno;
+use nix::libc;
+use nix::sys::stat::{FileStat, fstat, stat};
+use nix::unistd::{Gid, Uid};
+use syscalls::Sysno as S;
+
+use crate::engine::Engine;
+use crate::engine::calls::{Action, Call, CallError};
+use crate::engine::files::inodes::Times;
+use crate::engine::files::listing::fnv1a;
+use crate::engine::identity::VIRTUAL_UID;
+use crate::engine::sys::{CHANNEL_FD, NODE_DIR_FD};
+use crate::engine::tasks::ExitAction;
+
+/// Where a structure has its parts, and how many bytes each takes.
+struct Layout {
+    size_bytes: usize,
+    inode: usize,
+    links: (usize, usize),
+    mode: usize,
+    owners: [usize; 2],
+    size: usize,
+    block_size: (usize, usize),
+    blocks: usize,
+    accessed: usize,
+    modified: usize,
+    changed: usize,
+    created: Option<usize>,
+}
+
+const STAT: Layout = Layout {
+    size_bytes: 144,
+    inode: 8,
+    links: (16, 8),
+    mode: 24,
+    owners: [28, 32],
+    size: 48,
+    block_size: (56, 8),
+    blocks: 64,
+    accessed: 72,
+    modified: 88,
+    changed: 104,
+    created: None,
+};
+
+const STATX: Layout = Layout {
+    size_bytes: 256,
+    inode: 32,
+    links: (16, 4),
+    mode: 28,
+    owners: [20, 24],
+    size: 40,
+    block_size: (4, 4),
+    blocks: 48,
+    accessed: 64,
+    modified: 112,
+    changed: 96,
+    created: Some(80),
+};
+
+/// Where `statx` has the device and the number of the mount.
+const STATX_DEVICE: usize = 136;
+const STATX_MOUNT: usize = 144;
+
+/// What programs take for the node's disk, and for the one that the system is on: partitions of the first disk.
+const NODE_DISK: u64 = 0x801;
+const SYSTEM_DISK: u64 = 0x802;
+
+/// The inode of `/proc`.
+const PROC_ROOT_INODE: u64 = 1;
+
+/// A folder has this size, however many files are in it, and a file takes whole blocks of it.
+const BLOCK_SIZE: u64 = 4096;
+
+/// The numbers of filesystems that are no disk, by those that they really have.
+static PSEUDO_FS_DEVICES: LazyLock<BTreeMap<u64, u64>> = LazyLock::new(|| {
+    let mounts = (20..).zip(["/proc", "/sys", "/dev", "/dev/pts"]);
+    mounts.filter_map(|(virtual_device, dir)| Some((fs::metadata(dir).ok()?.dev(), virtual_device))).collect()
+});
+
+/// Whether a filesystem is no disk, but made up by the kernel.
+pub(super) fn is_pseudo_fs(device: u64) -> bool {
+    PSEUDO_FS_DEVICES.contains_key(&device)
+}
+
+impl Engine {
+    pub(super) fn handle_stat(&mut self, call: &Call) -> Result<Action, CallError> {
+        let statbuf = match call.number {
+            S::newfstatat if call.int_arg(3) & libc::AT_EMPTY_PATH != 0 => {
+                if call.args[1] == 0 || call.memory().read::<1>(call.args[1])? == [0] {
+                    return self.emulate_fstat(call, call.args[2]);
+                }
+                call.args[2]
+            }
+            S::fstat => return self.emulate_fstat(call, call.args[1]),
+            S::newfstatat => call.args[2],
+            S::statx => call.args[4],
+            _ => call.args[1],
+        };
+        let registers = self.translated_registers(call)?;
+        Ok(Action::KernelThen(registers, ExitAction::Stat { address: statbuf }))
+    }
+
+    /// `fstat`: the engine asks in the program's place, which then stops only once.
+    fn emulate_fstat(&mut self, call: &Call, statbuf: u64) -> Result<Action, CallError> {
+        let fd = call.int_arg(0);
+        if (NODE_DIR_FD..=CHANNEL_FD).contains(&fd) {
+            // Programs that check for leaked descriptors must not find the engine's.
+            return Err(Errno::EBADF.into());
+        }
+        let cached = self.process(call).descriptors.get(&fd).and_then(|cached| cached.copy.clone());
+        let file_stat = match cached {
+            Some(copy) => fstat(copy)?,
+            None if fd == libc::AT_FDCWD => stat(&*PathBuf::from(format!("/proc/{}/cwd", call.tid)))?,
+            None => stat(&*PathBuf::from(format!("/proc/{}/fd/{fd}", call.tid))).map_err(|_| Errno::EBADF)?,
+        };
+        let mut bytes = serialize_stat(&file_stat);
+        self.virtualize_stat(call, &STAT, &mut bytes);
+        call.memory().write(statbuf, &bytes)?;
+        Ok(Action::Return(0))
+    }
+
+    /// The kernel described a file.
+    pub(crate) fn after_stat(&mut self, call: &Call, statbuf: u64, result: i64) -> Result<i64, CallError> {
+        if result == 0 {
+            let layout = if call.number == S::statx { &STATX } else { &STAT };
+            let mut bytes = call.memory().read_bytes(statbuf, layout.size_bytes)?;
+            self.virtualize_stat(call, layout, &mut bytes);
+            call.memory().write(statbuf, &bytes)?;
+        }
+        Ok(result)
+    }
+
+    /// What the node's wall clock shows, without the time that a program takes to read it.
+    pub(crate) fn wall_time(&self, call: &Call) -> Duration {
+        const FAR_FUTURE: Duration = Duration::from_secs(u32::MAX as u64);
+        FAR_FUTURE.saturating_sub(self.nodes[call.node.0].clock.time_until(libc::CLOCK_REALTIME, FAR_FUTURE))
+    }
+
+    /// Replaces what is different in another run.
+    fn virtualize_stat(&mut self, call: &Call, layout: &Layout, bytes: &mut [u8]) {
+        for (owner_offset, host_id) in
+            layout.owners.into_iter().zip([Uid::effective().as_raw(), Gid::effective().as_raw()])
+        {
+            if read_field(bytes, (owner_offset, 4)) == u64::from(host_id) {
+                write_field(bytes, (owner_offset, 4), u64::from(VIRTUAL_UID));
+            }
+        }
+        let (device, inode) = (layout.device(bytes), read_field(bytes, (layout.inode, 8)));
+        if let Some(&virtual_device) = PSEUDO_FS_DEVICES.get(&device) {
+            if inode == PROC_ROOT_INODE {
+                // It has one for each process of the real machine.
+                write_field(bytes, layout.links, 2);
+            }
+            write_field(bytes, (layout.inode, 8), self.pseudo_file_inode(call));
+            layout.put_device(bytes, virtual_device);
+            return layout.put_times(bytes, (Duration::ZERO, self.time.date()), None);
+        }
+        let times = self.node(call).disk.inodes.times(inode);
+        let kind = read_field(bytes, (layout.mode, 2)) as u32 & libc::S_IFMT;
+        layout.put_size(bytes, kind);
+        if let Some(original) = self.node(call).disk.inodes.original(device, inode) {
+            // A private copy keeps the identity of the host's file. A link count of 1 means "unknown" for a directory, as on overlayfs.
+            let hidden_links = self.node(call).disk.journal.hidden_link_count(inode);
+            let links =
+                if kind == libc::S_IFDIR { 1 } else { read_field(bytes, layout.links).saturating_sub(hidden_links) };
+            write_field(bytes, layout.links, links);
+            write_field(bytes, (layout.inode, 8), original);
+            layout.put_device(bytes, SYSTEM_DISK);
+            return layout.put_times(bytes, (self.time.host_start(), self.time.date()), times);
+        }
+        // What was there before the run has the same inode in the next one.
+        if is_before(time_at(bytes, layout.changed), self.time.host_start())
+            && (times.is_none() || !self.is_cluster_device(device))
+        {
+            layout.put_device(bytes, SYSTEM_DISK);
+            return layout.put_times(bytes, (self.time.host_start(), self.time.date()), None);
+        }
+        let disk = &mut self.node(call).disk;
+        let links = read_field(bytes, layout.links).saturating_sub(disk.journal.hidden_link_count(inode));
+        write_field(bytes, layout.links, links);
+        write_field(bytes, (layout.inode, 8), disk.inodes.virtual_inode(device, inode));
+        let virtual_device = match kind {
+            // A pipe or a socket without a name is on no disk.
+            libc::S_IFIFO | libc::S_IFSOCK if times.is_none() => 12,
+            0 => 13,
+            _ => NODE_DISK,
+        };
+        layout.put_device(bytes, virtual_device);
+        layout.put_times(bytes, (self.time.host_start(), self.time.date()), times);
+    }
+
+    /// Whether the cluster's folder is on this device: on another the same inode is another file.
+    fn is_cluster_device(&self, device: u64) -> bool {
+        fs::metadata(&self.dir).is_ok_and(|file_stat| file_stat.dev() == device)
+    }
+
+    /// The number of a file that the kernel makes up: it gives another one each time that it does.
+    fn pseudo_file_inode(&self, call: &Call) -> u64 {
+        let (dir, path_index) = match call.number {
+            S::stat | S::lstat => (libc::AT_FDCWD, 0),
+            _ => (call.int_arg(0), 1),
+        };
+        let pathname = if call.number == S::fstat {
+            Vec::new()
+        } else {
+            call.memory().read_c_string(call.args[path_index]).unwrap_or_default()
+        };
+        let dir = match dir {
+            libc::AT_FDCWD => format!("/proc/{}/cwd", call.tid),
+            dirfd => format!("/proc/{}/fd/{dirfd}", call.tid),
+        };
+        let dir = fs::read_link(dir).unwrap_or_default();
+        let dir = self.visible_path(call.node, &dir);
+        fnv1a(dir.join(OsStr::from_bytes(&pathname)).as_os_str().as_bytes())
+    }
+}
+
+impl Layout {
+    fn is_statx(&self) -> bool {
+        self.created.is_some()
+    }
+
+    fn device(&self, bytes: &[u8]) -> u64 {
+        if self.is_statx() {
+            libc::makedev(read_field(bytes, (STATX_DEVICE, 4)) as u32, read_field(bytes, (STATX_DEVICE + 4, 4)) as u32)
+        } else {
+            read_field(bytes, (0, 8))
+        }
+    }
+
+    fn put_device(&self, bytes: &mut [u8], device: u64) {
+        if self.is_statx() {
+            write_field(bytes, (STATX_DEVICE, 4), u64::from(libc::major(device)));
+            write_field(bytes, (STATX_DEVICE + 4, 4), u64::from(libc::minor(device)));
+            write_field(bytes, (STATX_MOUNT, 8), 1);
+        } else {
+            write_field(bytes, (0, 8), device);
+        }
+    }
+
+    /// Files and folders take as much of every disk.
+    fn put_size(&self, bytes: &mut [u8], kind: u32) {
+        let size = match kind {
+            libc::S_IFREG => read_field(bytes, (self.size, 8)),
+            libc::S_IFDIR => BLOCK_SIZE,
+            _ => return,
+        };
+        // A file with holes takes less than its length.
+        let host_blocks = read_field(bytes, (self.blocks, 8));
+        let blocks = if kind == libc::S_IFREG && host_blocks * 512 < size {
+            host_blocks
+        } else {
+            size.div_ceil(BLOCK_SIZE) * (BLOCK_SIZE / 512)
+        };
+        write_field(bytes, (self.size, 8), size);
+        write_field(bytes, (self.blocks, 8), blocks);
+        write_field(bytes, self.block_size, BLOCK_SIZE);
+    }
+
+    /// What was changed since the run began, really and by its date, has the node's time, and whoever reads a file does not change it.
+    fn put_times(&self, bytes: &mut [u8], (host_start, date): (Duration, Duration), tracked: Option<Times>) {
+        let visible_time = |bytes: &[u8], offset, tracked: Option<Duration>| match time_at(bytes, offset) {
+            host_time if is_before(host_time, host_start) => host_time,
+            _ => {
+                let node_time = tracked.unwrap_or(date);
+                (node_time.as_secs(), u64::from(node_time.subsec_nanos()))
+            }
+        };
+        let modified = visible_time(bytes, self.modified, tracked.map(|times| times.modified));
+        let changed = visible_time(bytes, self.changed, tracked.map(|times| times.changed));
+        let accessed = tracked.map_or(modified, |times| visible_time(bytes, self.accessed, Some(times.accessed)));
+        let created =
+            self.created.map(|offset| (offset, visible_time(bytes, offset, tracked.map(|times| times.created))));
+        let timestamps = [(self.modified, modified), (self.changed, changed), (self.accessed, accessed)];
+        for (offset, (seconds, nanoseconds)) in timestamps.into_iter().chain(created) {
+            write_field(bytes, (offset, 8), seconds);
+            write_field(bytes, (offset + 8, 4), nanoseconds);
+        }
+    }
+}
+
+/// The seconds and nanoseconds at this place.
+fn time_at(bytes: &[u8], offset: usize) -> (u64, u64) {
+    (read_field(bytes, (offset, 8)), read_field(bytes, (offset + 8, 4)))
+}
+
+/// Whether a real time was before the run began. The clock by which the kernel dates files is up to a tick late.
+fn is_before((seconds, nanoseconds): (u64, u64), host_start: Duration) -> bool {
+    const TICK: Duration = Duration::from_millis(10);
+    let host_start = host_start.saturating_sub(TICK);
+    (seconds as i64, nanoseconds) < (host_start.as_secs() as i64, u64::from(host_start.subsec_nanos()))
+}
+
+/// A number at this place, of so many bytes.
+fn read_field(bytes: &[u8], (offset, width): (usize, usize)) -> u64 {
+    let mut value = [0; 8];
+    value[..width].copy_from_slice(&bytes[offset..offset + width]);
+    u64::from_le_bytes(value)
+}
+
+fn write_field(bytes: &mut [u8], (offset, width): (usize, usize), value: u64) {
+    bytes[offset..offset + width].copy_from_slice(&value.to_le_bytes()[..width]);
+}
+
+/// The structure as the kernel writes it.
+fn serialize_stat(file_stat: &FileStat) -> Vec<u8> {
+    let mut bytes = vec![0; STAT.size_bytes];
+    for (offset, value) in [
+        (0, file_stat.st_dev),
+        (8, file_stat.st_ino),
+        (16, file_stat.st_nlink),
+        (24, u64::from(file_stat.st_mode) | u64::from(file_stat.st_uid) << 32),
+        (32, u64::from(file_stat.st_gid)),
+        (40, file_stat.st_rdev),
+        (48, file_stat.st_size as u64),
+        (56, file_stat.st_blksize as u64),
+        (64, file_stat.st_blocks as u64),
+        (72, file_stat.st_atime as u64),
+        (80, file_stat.st_atime_nsec as u64),
+        (88, file_stat.st_mtime as u64),
+        (96, file_stat.st_mtime_nsec as u64),
+        (104, file_stat.st_ctime as u64),
+        (112, file_stat.st_ctime_nsec as u64),
+    ] {
+        write_field(&mut bytes, (offset, 8), value);
+    }
+    bytes
+}

@@ -1,0 +1,137 @@
+//! Mutexes that know their owner: robust ones, which tell when it ended, and those that pass on its priority.
+//!
+//! Their word holds the number of the owner's thread. Programs write the one that they see, so the kernel would not find it.
+
+use nix::errno::Errno;
+use nix::libc;
+
+use crate::engine::Engine;
+use crate::engine::calls::{Action, Call, CallError};
+use crate::engine::futex::FutexLocation;
+use crate::engine::memory::Memory;
+use crate::engine::sys;
+use crate::engine::tasks::{ProcessId, ResumeAction, ThreadId, Wait};
+
+const FUTEX_TID_MASK: u32 = 0x3fff_ffff;
+const FUTEX_OWNER_DIED: u32 = 0x4000_0000;
+const FUTEX_WAITERS: u32 = 0x8000_0000;
+
+/// The kernel follows no longer list either.
+const ROBUST_LIST_LIMIT: usize = 2048;
+
+impl Engine {
+    /// `FUTEX_LOCK_PI` and its relatives. All threads have one priority, so that only the owner matters.
+    pub(crate) fn futex_lock_pi(
+        &mut self,
+        call: &Call,
+        is_trylock: bool,
+        deadline: Option<std::time::Duration>,
+    ) -> Result<Action, CallError> {
+        let (address, shared) = (call.args[0], call.args[1] as i32 & libc::FUTEX_PRIVATE_FLAG == 0);
+        let word = call.memory().read_u32(address)?;
+        let caller_tid = self.tasks.threads[&call.thread].virtual_tid as u32;
+        if word & FUTEX_TID_MASK == 0 {
+            call.memory().write(address, &(caller_tid | word & !FUTEX_TID_MASK).to_le_bytes())?;
+            return Ok(Action::Return(0));
+        }
+        if word & FUTEX_TID_MASK == caller_tid {
+            return Err(Errno::EDEADLK.into());
+        }
+        if is_trylock {
+            return Err(Errno::EAGAIN.into());
+        }
+        let contended_word = word | FUTEX_WAITERS;
+        call.memory().write(address, &contended_word.to_le_bytes())?;
+        let ticket = self.wait_queues.next_futex_ticket();
+        Ok(Action::Wait(
+            Wait::Futex { address, shared, bitset: u32::MAX, expected_value: contended_word, wait_order: ticket },
+            deadline,
+        ))
+    }
+
+    /// `FUTEX_UNLOCK_PI`: the mutex goes to whoever has waited longest.
+    pub(crate) fn futex_unlock_pi(&mut self, call: &Call) -> Result<Action, CallError> {
+        let word = call.memory().read_u32(call.args[0])?;
+        if word & FUTEX_TID_MASK != self.tasks.threads[&call.thread].virtual_tid as u32 {
+            return Err(Errno::EPERM.into());
+        }
+        let shared = call.args[1] as i32 & libc::FUTEX_PRIVATE_FLAG == 0;
+        self.hand_over_mutex(FutexLocation { process: call.process, address: call.args[0], shared }, 0)?;
+        Ok(Action::Return(0))
+    }
+
+    /// Gives a mutex to the first who waits for it, or to nobody.
+    fn hand_over_mutex(&mut self, location: FutexLocation, extra_bits: u32) -> Result<(), Errno> {
+        let waiters = self.find_futex_waiters(location, u32::MAX);
+        let mut word = extra_bits;
+        if let Some(&next_owner) = waiters.first() {
+            word |=
+                self.tasks.threads[&next_owner].virtual_tid as u32 | if waiters.len() > 1 { FUTEX_WAITERS } else { 0 };
+        }
+        self.memory_of(location.process).write(location.address, &word.to_le_bytes())?;
+        if let Some(&next_owner) = waiters.first() {
+            self.wake(next_owner, ResumeAction::Return(0));
+        }
+        Ok(())
+    }
+
+    fn memory_of(&self, process: ProcessId) -> Memory {
+        Memory(self.tasks.processes[&process].pid)
+    }
+
+    /// Before a process ends: whoever shares robust mutexes with it learns of it.
+    pub(crate) fn release_all_robust_mutexes(&mut self, process: ProcessId) {
+        let threads: Vec<ThreadId> =
+            self.tasks.threads.iter().filter(|(_, thread)| thread.process == process).map(|(&id, _)| id).collect();
+        for id in threads {
+            self.release_robust_mutexes(id);
+        }
+    }
+
+    /// Marks the robust mutexes that a thread holds: see `get_robust_list(2)`.
+    pub(crate) fn release_robust_mutexes(&mut self, id: ThreadId) {
+        let Some(head) = sys::robust_list(self.tasks.threads[&id].tid).filter(|&head| head != 0) else { return };
+        // A list that is broken was broken for the kernel too.
+        let _ = self.walk_robust_list(id, head);
+    }
+
+    fn walk_robust_list(&mut self, id: ThreadId, head: u64) -> Result<(), Errno> {
+        let memory = Memory(self.tasks.threads[&id].tid);
+        let [mut entry, offset, pending] =
+            [memory.read_u64(head)?, memory.read_u64(head + 8)?, memory.read_u64(head + 16)?];
+        for _ in 0..ROBUST_LIST_LIMIT {
+            if entry & !1 == head {
+                break;
+            }
+            let next_entry = memory.read_u64(entry & !1)?;
+            if entry & !1 != pending & !1 {
+                self.release_robust_mutex(id, entry, offset)?;
+            }
+            entry = next_entry;
+        }
+        if pending & !1 != 0 {
+            self.release_robust_mutex(id, pending, offset)?;
+        }
+        Ok(())
+    }
+
+    /// The lowest bit of the entry says that the mutex passes on priorities.
+    fn release_robust_mutex(&mut self, id: ThreadId, entry: u64, offset: u64) -> Result<(), Errno> {
+        let (virtual_tid, process) = (self.tasks.threads[&id].virtual_tid as u32, self.tasks.threads[&id].process);
+        let address = (entry & !1).wrapping_add(offset);
+        let memory = self.memory_of(process);
+        let word = memory.read_u32(address)?;
+        if word & FUTEX_TID_MASK != virtual_tid {
+            return Ok(());
+        }
+        let location = FutexLocation { process, address, shared: true };
+        if entry & 1 == 1 {
+            return self.hand_over_mutex(location, FUTEX_OWNER_DIED);
+        }
+        memory.write(address, &(word & FUTEX_WAITERS | FUTEX_OWNER_DIED).to_le_bytes())?;
+        if let Some(&waiter) = self.find_futex_waiters(location, u32::MAX).first() {
+            self.wake(waiter, ResumeAction::Return(0));
+        }
+        Ok(())
+    }
+}
